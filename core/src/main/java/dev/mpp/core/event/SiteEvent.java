@@ -30,6 +30,7 @@ import dev.mpp.core.reachability.AddressProbeResult;
 import dev.mpp.core.reachability.CheckpointSpec;
 import dev.mpp.core.settings.SiteSettings;
 import io.soabase.recordbuilder.core.RecordBuilder.Initializer;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -71,6 +72,26 @@ public sealed interface SiteEvent {
    *     dry run
    */
   record DryRun(SiteEvent request) implements SiteEvent {}
+
+  /**
+   * Announces an operator command, and is answered only if routers are being warned of the
+   * command's fence. The sender then waits for {@link #LEAD} before it sends the command itself.
+   */
+  record Announce(SiteEvent request) implements SiteEvent {
+    /** Long enough for a warning to reach a router through another site's node. */
+    public static final Duration LEAD = Duration.ofMillis(150);
+
+    /** Returns whether the event is a planned command that can fence the ACTIVE server at once. */
+    public static boolean appliesTo(SiteEvent event) {
+      return event instanceof OperatorOverride
+          || event instanceof OperatorClearOverride
+          || event instanceof OperatorActivate
+          || event instanceof OperatorRecover
+          || event instanceof OperatorPrepareStop
+          || event instanceof OperatorRestart
+          || event instanceof ShutdownRequested;
+    }
+  }
 
   /** Signals that time has passed. */
   record Tick() implements SiteEvent {}

@@ -37,7 +37,8 @@ public sealed interface WriterFacts {
    * @param losingReach whether the site is isolated or one failed probe away from that
    * @param pairPeerUnreachable whether the other site of a pair is unreachable
    * @param leavingSite whether a switchover without a traffic hold is about to fence the server
-   * @param stopping whether the server's stop was announced and no switchover has begun
+   * @param commandPending whether an operator's command, such as an override or a stop, is about to
+   *     fence the server without a traffic hold
    */
   @Buildable
   record Active(
@@ -58,6 +59,6 @@ public sealed interface WriterFacts {
       boolean losingReach,
       boolean pairPeerUnreachable,
       boolean leavingSite,
-      boolean stopping)
+      boolean commandPending)
       implements WriterFacts {}
 }

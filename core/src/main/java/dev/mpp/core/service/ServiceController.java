@@ -29,6 +29,7 @@ import dev.mpp.core.reachability.ReachAssessment;
 import dev.mpp.core.service.lifecycle.PoolReloadValidator;
 import dev.mpp.core.service.lifecycle.ProcessHandover;
 import dev.mpp.core.service.network.PairPeerTracker;
+import dev.mpp.core.service.operator.ServiceRequestHandler;
 import dev.mpp.core.service.operator.WriterObserver;
 import dev.mpp.core.service.role.ServiceRole;
 import dev.mpp.core.service.server.FenceReason;
@@ -298,6 +299,14 @@ public final class ServiceController implements RunningService {
   public List<OperatorResult> handleRequest(
       SiteEvent.ServiceRequest request, boolean dryRun, StepContext step) {
     return components.operatorCommands.handle(request, dryRun, step);
+  }
+
+  /** See {@link ServiceRequestHandler#wouldFence}. */
+  public boolean wouldFence(SiteEvent.ServiceRequest request, StepContext scratchStep) {
+    boolean drainsFirst =
+        request instanceof SiteEvent.OperatorActivate
+            && components.trafficDrain.isRequired(scratchStep.nowNanos());
+    return !drainsFirst && components.operatorCommands.wouldFence(request, scratchStep);
   }
 
   /**
@@ -713,9 +722,10 @@ public final class ServiceController implements RunningService {
   }
 
   /** See {@link WriterObserver#facts}. */
-  public Optional<WriterFacts> writerFacts(ReachAssessment expectedReach, long nowNanos) {
+  public Optional<WriterFacts> writerFacts(
+      ReachAssessment expectedReach, boolean fenceAnnounced, long nowNanos) {
     return components.writerObserver.facts(
-        expectedReach, processHandover().isRestartInProgress(), nowNanos);
+        expectedReach, processHandover().isRestartInProgress(), fenceAnnounced, nowNanos);
   }
 
   /** Returns whether this site reports that it could take over from another site. */

@@ -233,9 +233,16 @@ public final class CheckpointTracker {
             required, allFailingSinceNanos(required), allFailedAtNanos(required)));
   }
 
-  /** Like {@link #assess}, but assumes that each failing checkpoint fails one more probe. */
+  /**
+   * Like {@link #assess}, but assumes that each failing checkpoint fails one more probe. Caches
+   * nothing, because a cached isolation makes {@link #recordResult} request an evaluation.
+   */
   ReachAssessment forecast(SiteSettings.Service service) {
-    ReachAssessment current = assess(service);
+    if (service.classicPolicy() || service.requireReachability() == Reach.NONE) {
+      return ReachAssessment.SUFFICIENT;
+    }
+    ReachAssessment cached = assessments.get(service.requireReachability());
+    ReachAssessment current = cached != null ? cached : assess(service.requireReachability());
     if (current.level() == Level.SUFFICIENT) {
       return current;
     }

@@ -22,6 +22,7 @@ import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.service.ServiceController;
+import dev.mpp.core.service.lifecycle.ProcessHandover;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -229,6 +230,17 @@ final class ProcessLifecycle {
         stepDownReason = shutdownReason;
       }
     }
+  }
+
+  /** Returns whether a request to stop or restart this process would fence the service's writer. */
+  boolean wouldFence(SiteEvent request, ServiceController controller, long nowNanos) {
+    ProcessHandover handover = controller.processHandover();
+    if (!controller.needsLeaseAcrossRestart(nowNanos) || handover.isKeepingLease()) {
+      return false;
+    }
+    return request instanceof SiteEvent.OperatorRestart restart
+        ? restart.forceExit() && handover.restartObstacle(nowNanos).isPresent()
+        : findHandoverObstacle(nowNanos).isPresent();
   }
 
   /** Describes this instance's role; empty if the site has a single instance. */

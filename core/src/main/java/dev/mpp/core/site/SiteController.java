@@ -73,6 +73,7 @@ public final class SiteController {
   private final ProcessLifecycle process;
   private final LeaseStoreRequestHandler leaseStoreRequests;
   private final TrafficHoldTracker holds;
+  private final RequestAnnouncements announcements;
   private final ServiceAddressTracker addresses;
 
   /** The status of the pair; empty outside pair mode. */
@@ -109,6 +110,7 @@ public final class SiteController {
     process = new ProcessLifecycle(services, leaseStore);
     leaseStoreRequests = new LeaseStoreRequestHandler(services);
     holds = new TrafficHoldTracker(services);
+    announcements = new RequestAnnouncements(services, process);
     addresses = new ServiceAddressTracker(config.localSite(), services.peers);
   }
 
@@ -130,6 +132,7 @@ public final class SiteController {
     if (services.election != null) {
       services.election.tick(nowNanos);
     }
+    announcements.onEvent(event);
     boolean affectsAll = dispatch(event, step);
     affectsAll |= services.resumeInheritedLeases(step);
     affectsAll |= process.updateActingRole(step);
@@ -235,6 +238,7 @@ public final class SiteController {
           process.onInstanceHeartbeat(received.state(), step);
       case SiteEvent.OperatorInstanceHandover e -> process.handOver(e, step);
       case SiteEvent.DryRun e -> dryRun(e.request(), step);
+      case SiteEvent.Announce e -> announcements.announce(e.request(), step, scratchStep(step));
       case SiteEvent.OperatorRestart e -> {
         process.handleRestart(e, step);
         return true;
@@ -380,11 +384,7 @@ public final class SiteController {
    * commands except the reply.
    */
   private void dryRun(SiteEvent request, StepContext step) {
-    CommandOrigin unusedOrigin =
-        new CommandOrigin(services.config.localSite(), services.config.incarnation(), 0);
-    StepContext scratchStep =
-        new StepContext(
-            step.nowNanos(), services.peers, () -> unusedOrigin, step::viewCreatedAtNanos);
+    StepContext scratchStep = scratchStep(step);
     switch (request) {
       case SiteEvent.ServiceRequest e -> services.dispatchRequest(e, true, scratchStep);
       case SiteEvent.LeaseStoreRequest e -> leaseStoreRequests.handle(e, true, scratchStep);
@@ -402,6 +402,14 @@ public final class SiteController {
     scratchStep.commands().stream()
         .filter(SiteCommand.ReplyToOperator.class::isInstance)
         .forEach(step::emit);
+  }
+
+  /** Returns a context for the same instant whose commands are not executed. */
+  private StepContext scratchStep(StepContext step) {
+    CommandOrigin unusedOrigin =
+        new CommandOrigin(services.config.localSite(), services.config.incarnation(), 0);
+    return new StepContext(
+        step.nowNanos(), services.peers, () -> unusedOrigin, step::viewCreatedAtNanos);
   }
 
   // Site-wide blockers
@@ -710,7 +718,10 @@ public final class SiteController {
       return Optional.empty();
     }
     return controller
-        .writerFacts(checkpoints.forecast(controller.service()), nowNanos)
+        .writerFacts(
+            checkpoints.forecast(controller.service()),
+            announcements.isFenceAnnounced(service, nowNanos),
+            nowNanos)
         .filter(facts -> !process.exiting || facts instanceof WriterFacts.Fenced);
   }
 

@@ -143,7 +143,9 @@ final class NodeProcess implements AutoCloseable {
     if (node.snapshot() == null || (shutdown != null && shutdown.isReadyToExit())) {
       return;
     }
-    node.post(new SiteEvent.ShutdownRequested("the node is shutting down"));
+    var request = new SiteEvent.ShutdownRequested("the node is shutting down");
+    node.announce(request);
+    node.post(request);
     long deadlineNanos = node.nanos() + STAND_DOWN_TIMEOUT.toNanos();
     while (node.nanos() - deadlineNanos < 0) {
       NodeSnapshot snapshot = node.snapshot();

@@ -34,27 +34,35 @@ public final class FenceForecast {
     STRICT_REPLICA,
     /** The lease is running out, and no failsafe permit will keep the server writable. */
     LEASE,
+    /** The node cannot refresh the dead-man lock, and no permit suspends the switch. */
+    DEAD_MAN_LOCK,
     /** The site is losing both its checkpoints and the other sites. */
     ISOLATION,
     /** A switchover without a traffic hold is about to fence the server. */
     SWITCHOVER,
-    /** The server is about to be stopped. */
-    SERVER_STOP
+    /** An operator's command, such as an override or a stop, is about to fence the server. */
+    COMMAND
   }
 
   private FenceForecast() {}
 
   /** Returns SERVING, DOUBT or FENCED. */
-  public static WriterState stateOf(WriterFacts facts, LeaseTiming timing) {
+  public static WriterState stateOf(WriterFacts facts, LeaseTiming timing, boolean lockOverdue) {
     return switch (facts) {
       case WriterFacts.Fenced _ -> WriterState.FENCED;
       case Active active ->
-          findCause(active, timing).isPresent() ? WriterState.DOUBT : WriterState.SERVING;
+          findCause(active, timing, lockOverdue).isPresent()
+              ? WriterState.DOUBT
+              : WriterState.SERVING;
     };
   }
 
-  /** Returns the first reason for doubt, or empty if the server is expected to stay the writer. */
-  public static Optional<Cause> findCause(Active facts, LeaseTiming timing) {
+  /**
+   * Returns the first reason for doubt, or empty if the server is expected to stay the writer.
+   *
+   * @param lockOverdue whether the server's dead-man lock is lost or about to time out
+   */
+  public static Optional<Cause> findCause(Active facts, LeaseTiming timing, boolean lockOverdue) {
     boolean acksStalled = facts.ackWaitSeenNanos() >= ACK_WAIT_EVIDENCE_NANOS;
     boolean leaseRunningOut = facts.leaseRemainingNanos() < leaseMarginNanos(facts, timing);
     if (isFailing(facts, timing)) {
@@ -67,8 +75,12 @@ public final class FenceForecast {
       return Optional.of(Cause.STRICT_REPLICA);
     }
     // The permit of a server whose heartbeat is waiting lapses before the next poll shows that.
-    if (leaseRunningOut && (!facts.hasPermit() || acksStalled)) {
+    boolean covered = facts.hasPermit() && !acksStalled;
+    if (leaseRunningOut && !covered) {
       return Optional.of(Cause.LEASE);
+    }
+    if (lockOverdue && !covered && !facts.restarting() && !facts.singleSite()) {
+      return Optional.of(Cause.DEAD_MAN_LOCK);
     }
     if (facts.losingReach() && (leaseRunningOut || facts.pairPeerUnreachable())) {
       return Optional.of(Cause.ISOLATION);
@@ -76,7 +88,7 @@ public final class FenceForecast {
     if (facts.leavingSite()) {
       return Optional.of(Cause.SWITCHOVER);
     }
-    return facts.stopping() ? Optional.of(Cause.SERVER_STOP) : Optional.empty();
+    return facts.commandPending() ? Optional.of(Cause.COMMAND) : Optional.empty();
   }
 
   /**

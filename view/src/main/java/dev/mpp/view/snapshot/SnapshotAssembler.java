@@ -8,6 +8,7 @@ import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseStoreHealth;
 import dev.mpp.core.model.NodeFault;
 import dev.mpp.core.model.QuorumConnectivity;
+import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
@@ -56,9 +57,19 @@ public final class SnapshotAssembler {
   private final ActiveServerResolver activeServers = new ActiveServerResolver();
   private long firstSnapshotNanos = LeaseClock.NEVER;
 
+  /** Creates an assembler that knows nothing about the dead-man locks. */
   public SnapshotAssembler(SiteController controller) {
+    this(controller, _ -> false);
+  }
+
+  /**
+   * Starts without a snapshot.
+   *
+   * @param isLockOverdue whether a local server's dead-man lock is lost or about to time out
+   */
+  public SnapshotAssembler(SiteController controller, Predicate<ServerAddress> isLockOverdue) {
     this.controller = controller;
-    this.writerReporter = new WriterReporter(controller);
+    this.writerReporter = new WriterReporter(controller, isLockOverdue);
   }
 
   /**

@@ -1,5 +1,6 @@
 package dev.mpp.view.snapshot;
 
+import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.WriterFacts;
@@ -11,6 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
  * Makes the {@link WriterReport}s of one process. An epoch is reported from its first warning on,
@@ -18,9 +20,11 @@ import java.util.Optional;
  */
 final class WriterReporter {
   private final SiteController controller;
+  private final Predicate<ServerAddress> isLockOverdue;
   private final Map<ServiceName, WriterReport> lastReports = new HashMap<>();
 
-  WriterReporter(SiteController controller) {
+  WriterReporter(SiteController controller, Predicate<ServerAddress> isLockOverdue) {
+    this.isLockOverdue = isLockOverdue;
     this.controller = controller;
   }
 
@@ -47,7 +51,8 @@ final class WriterReporter {
       return Optional.empty();
     }
     WriterFacts.Writer writer = facts.writer();
-    WriterState state = FenceForecast.stateOf(facts, controller.timing());
+    WriterState state =
+        FenceForecast.stateOf(facts, controller.timing(), isLockOverdue.test(writer.server()));
     WriterReport last = lastReports.get(service);
     if (last == null || last.epoch() != writer.epoch()) {
       if (!state.isWarning()) {

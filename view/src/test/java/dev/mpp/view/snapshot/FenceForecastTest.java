@@ -102,6 +102,16 @@ final class FenceForecastTest {
             .pairPeerUnreachable(pairPeerUnreachable));
   }
 
+  @ParameterizedTest
+  @CsvSource({"false, false, DEAD_MAN_LOCK", "true, false,", "false, true,"})
+  void overdueLockCountsUnlessSwitchIsSuspended(
+      boolean hasPermit, boolean restarting, @Nullable Cause expected) {
+    WriterFacts.Active facts = healthy().hasPermit(hasPermit).restarting(restarting).build();
+    assertEquals(
+        Optional.ofNullable(expected),
+        FenceForecast.findCause(facts, LeaseProfile.DEFAULT.timing(), true));
+  }
+
   private static ActiveBuilder healthy() {
     var writer = new WriterFacts.Writer(7, SnapshotFixtures.SITE1_PRIMARY, true);
     return ActiveBuilder.builder(
@@ -129,6 +139,7 @@ final class FenceForecastTest {
   private static void assertCause(
       @Nullable Cause expected, LeaseProfile profile, ActiveBuilder facts) {
     assertEquals(
-        Optional.ofNullable(expected), FenceForecast.findCause(facts.build(), profile.timing()));
+        Optional.ofNullable(expected),
+        FenceForecast.findCause(facts.build(), profile.timing(), false));
   }
 }

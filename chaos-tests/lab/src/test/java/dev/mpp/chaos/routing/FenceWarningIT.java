@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.CloseableStack;
 import dev.mpp.chaos.lab.Lab;
 import dev.mpp.chaos.lab.LabSite;
+import dev.mpp.chaos.lab.LabTopology;
+import dev.mpp.chaos.lab.ProcessKind;
 import dev.mpp.chaos.process.DatabaseServer;
 import dev.mpp.chaos.process.Waits;
 import java.nio.file.Path;
@@ -129,24 +131,38 @@ class FenceWarningIT {
 
   @Test
   @Order(7)
-  void reportsFenceOfOverride() {
+  void warnsBeforeFenceOfOverride() {
     String address = deployment.addressOf(server);
     lab.node(active)
         .runCli("server", "set", address, "--state", "FAILED_ONLINE", "--reason", "test")
         .orFail("mpp server set");
-    timeline.awaitFence();
-    lab.sites().forEach(timeline::awaitWarning);
+    assertWarnedBeforeFence(active);
     lab.node(active).runCli("server", "unset", address, "--reason", "test").orFail("unset");
+  }
+
+  @Test
+  @Order(8)
+  void warnsBeforeFenceOfNodeStop() {
+    lab.node(active).runCli("node", "stop", "--reason", "test").orFail("mpp node stop");
+    assertWarnedBeforeFence(active);
+    Waits.require(
+        Duration.ofSeconds(60), () -> lab.node(active).running().isEmpty(), "the node is running");
+    lab.start(ProcessKind.NODE, active);
+  }
+
+  @Test
+  @Order(9)
+  void warnsBeforeFenceOfSwitchoverWithoutHold() {
+    reload(lab.topology().withExtraConfig("    switchover-drain: 0s\n"));
+    lab.switchover(lab.peer(active));
+    assertWarnedBeforeFence(active);
   }
 
   /** Runs last, because the service stays in strict mode. */
   @Test
   @Order(Integer.MAX_VALUE)
   void warnsBeforeStrictModeFencesAndKeepsReader() {
-    for (LabSite site : lab.sites()) {
-      lab.node(site).configure(lab.topology().withStrictMode().renderConfig(site));
-      lab.node(site).runCli("reload").orFail("mpp reload");
-    }
+    reload(lab.topology().withStrictMode());
     lab.server(lab.peer(active)).kill();
     assertWarnedBeforeFence(active);
     for (LabSite site : lab.sites()) {
@@ -155,6 +171,13 @@ class FenceWarningIT {
     }
     lab.heal();
     lab.sites().forEach(site -> timeline.awaitState(site, "serving"));
+  }
+
+  private static void reload(LabTopology topology) {
+    for (LabSite site : lab.sites()) {
+      lab.node(site).configure(topology.renderConfig(site));
+      lab.node(site).runCli("reload").orFail("mpp reload");
+    }
   }
 
   private TransactionLoad startLoad() {

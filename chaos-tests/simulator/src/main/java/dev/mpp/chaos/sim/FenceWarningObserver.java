@@ -66,7 +66,7 @@ final class FenceWarningObserver {
 
   private static Optional<String> findCause(WriterFacts facts, SiteController controller) {
     return facts instanceof WriterFacts.Active active
-        ? FenceForecast.findCause(active, controller.timing())
+        ? FenceForecast.findCause(active, controller.timing(), false)
             .map(cause -> cause.name().toLowerCase(Locale.ROOT).replace('_', ' '))
         : Optional.of(FENCED);
   }

@@ -11,11 +11,14 @@ import dev.mpp.chaos.sim.base.Feature;
 import dev.mpp.chaos.sim.base.NodeAnswers;
 import dev.mpp.chaos.sim.base.Scenario;
 import dev.mpp.chaos.sim.base.SimDeployment;
+import dev.mpp.core.event.OperatorOverrideBuilder;
 import dev.mpp.core.event.SiteEvent;
+import dev.mpp.core.model.ServerOverride;
 import dev.mpp.core.model.WriterState;
 import dev.mpp.view.routing.Routing;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
@@ -121,17 +124,49 @@ final class FenceWarningSimulationTest {
   }
 
   @Test
-  void reportsOverrideWithItsFence() {
-    deploy(2, 1, 1);
-    new SimOperator(world).declareFailed(active);
-    assertFencedAfterWarningOf(0);
+  void warnsOfAnnouncedOverride() {
+    deploy(2, 1, 1, Feature.ROUTERS);
+    announceAndSend(failOverride(active));
+    assertFencedAfterWarningOf(150);
   }
 
   @Test
-  void reportsNodeStopWithItsFence() {
+  void warnsOfAnnouncedNodeStop() {
+    deploy(2, 1, 1, Feature.ROUTERS);
+    announceAndSend(new SiteEvent.ShutdownRequested("SIGTERM"));
+    assertFencedAfterWarningOf(150);
+  }
+
+  @Test
+  void staysSilentForCommandsThatFenceNoWriter() {
+    deploy(2, 2, 1, Feature.ROUTERS);
+    SimServer standby =
+        world.serversAt(activeSite).stream().filter(s -> s != active).findFirst().orElseThrow();
+    activeSite.dispatch(new SiteEvent.Announce(failOverride(standby)));
+    activeSite.dispatch(
+        new SiteEvent.Announce(new SiteEvent.OperatorRestart(30_000 * MS, true, "ann", "")));
+    activeSite.dispatch(
+        new SiteEvent.Announce(
+            new SiteEvent.OperatorActivate(service.name, Optional.of(standby.address), "ann", "")));
+    assertNoWarningFor(1_000);
+  }
+
+  @Test
+  void ignoresAnnouncementWithoutRouters() {
     deploy(2, 1, 1);
-    activeSite.dispatch(new SiteEvent.ShutdownRequested("SIGTERM"));
+    announceAndSend(failOverride(active));
     assertFencedAfterWarningOf(0);
+    assertFalse(trace().contains(": command"), this::trace);
+  }
+
+  @Test
+  void doubtEndsIfAnnouncedCommandNeverArrives() {
+    deploy(2, 1, 1, Feature.ROUTERS);
+    activeSite.dispatch(new SiteEvent.Announce(failOverride(active)));
+    world.advance(3_000 * MS);
+    assertEquals(
+        List.of("command"), world.warnings.outcomes().stream().map(FenceWarning::cause).toList());
+    assertEquals(WriterState.SERVING, stateAt(activeSite));
   }
 
   @Test
@@ -182,6 +217,7 @@ final class FenceWarningSimulationTest {
     deploy(2, 1, 1, Feature.ROUTERS);
     new SimOperator(world).switchover(activeSite, service, world.sites[replica.site]);
     runUntil(30_000, replica::isWritable);
+    assertTrue(trace().contains("DRAIN_TRAFFIC"), this::trace);
     assertEquals(
         List.of(new FenceWarning.Fence("a switchover is in progress", 0)),
         world.warnings.outcomes(),
@@ -215,6 +251,9 @@ final class FenceWarningSimulationTest {
 
   private void deploy(SimDeployment deployment, long seed, Feature... features) {
     world = new SimWorld(deployment, seed, BugSelection.NONE, trace, features);
+    if (world.scenario.has(Feature.ROUTERS)) {
+      world.routers = new SimRouters(world, new SimOperator(world));
+    }
     service = world.services.getFirst();
     world.advance(40_000 * MS);
     active = service.writer().orElseThrow();
@@ -222,6 +261,22 @@ final class FenceWarningSimulationTest {
     activeSite = world.sites[active.site];
     assertEquals(List.of(), world.warnings.outcomes(), this::trace);
     trace.clear();
+  }
+
+  private SiteEvent failOverride(SimServer server) {
+    return OperatorOverrideBuilder.builder()
+        .service(service.name)
+        .server(server.address)
+        .override(ServerOverride.parse("state", "FAILED_ONLINE"))
+        .requestedBy("ann")
+        .reason("")
+        .build();
+  }
+
+  private void announceAndSend(SiteEvent request) {
+    activeSite.dispatch(new SiteEvent.Announce(request));
+    world.advance(SiteEvent.Announce.LEAD.toNanos());
+    activeSite.dispatch(request);
   }
 
   private void assertFencedAfterWarningOf(long leadMillis) {

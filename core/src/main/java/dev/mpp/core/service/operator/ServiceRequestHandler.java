@@ -67,6 +67,9 @@ public final class ServiceRequestHandler {
   private final StallFailoverController stallFailover;
   private final ForcedTakeoverHandler forcedTakeover;
 
+  /** Whether a preview since the start of {@link #wouldFence} has fenced the ACTIVE server. */
+  private boolean previewFencedActive;
+
   public ServiceRequestHandler(
       ServiceContext context,
       LossReporter lossReporter,
@@ -239,6 +242,20 @@ public final class ServiceRequestHandler {
           List.of(lossReporter.recordXaCompletions(command.completions(), dryRun));
       case SiteEvent.OperatorRecover command -> recover(command, dryRun, step);
     };
+  }
+
+  /**
+   * Returns whether the command would lead to a fence of the ACTIVE server. Changes nothing.
+   *
+   * @param scratchStep the caller must discard its commands
+   */
+  public boolean wouldFence(SiteEvent.ServiceRequest request, StepContext scratchStep) {
+    if (request instanceof SiteEvent.OperatorPrepareStop stop) {
+      return localPool.isActive(stop.server()) && !localPool.isHandingOverForStop();
+    }
+    previewFencedActive = false;
+    var _ = handle(request, true, scratchStep);
+    return previewFencedActive;
   }
 
   /** Returns the purpose of the server's hold if its data may be an incomplete copy. */
@@ -500,6 +517,7 @@ public final class ServiceRequestHandler {
       for (PoolCommand command : poolStep.commands()) {
         boolean fence = command instanceof PoolCommand.Fence;
         fences |= fence;
+        previewFencedActive |= fence && localPool.isActive(command.server());
         promotes |= !fence;
         lines.add(
             OperatorResult.started(

@@ -123,9 +123,10 @@ public final class WriterObserver {
    *
    * @param expectedReach the site's reach if the next probe of each failing checkpoint fails
    * @param restarting whether a planned restart of this node is in progress
+   * @param fenceAnnounced whether an operator's command that fences the server is about to arrive
    */
   public Optional<WriterFacts> facts(
-      ReachAssessment expectedReach, boolean restarting, long nowNanos) {
+      ReachAssessment expectedReach, boolean restarting, boolean fenceAnnounced, long nowNanos) {
     Writer last = writer;
     if (last == null || ownership.isUnmanaging()) {
       return Optional.empty();
@@ -135,7 +136,8 @@ public final class WriterObserver {
       return Optional.of(new WriterFacts.Fenced(last));
     }
     return server != null && localPool.isActive(server.address)
-        ? Optional.of(describeActive(last, server, expectedReach, restarting, nowNanos))
+        ? Optional.of(
+            describeActive(last, server, expectedReach, restarting, fenceAnnounced, nowNanos))
         : Optional.empty();
   }
 
@@ -160,6 +162,7 @@ public final class WriterObserver {
       LocalServerState server,
       ReachAssessment expectedReach,
       boolean restarting,
+      boolean fenceAnnounced,
       long nowNanos) {
     PoolState.Server member = localPool.pool().findServer(server.address).orElseThrow();
     boolean polled = server.polls.facts().isPresent();
@@ -183,8 +186,9 @@ public final class WriterObserver {
         pairPeer.isUnreachable(),
         switchover.isAboutToFenceWithoutHold(nowNanos)
             || !Collections.disjoint(isolationTargets, expectedReach.connectedSites()),
-        server.stop.isAnnounced()
-            && lease.entry().switchover().isEmpty()
-            && !localSwitchover.isDraining());
+        fenceAnnounced
+            || (server.stop.isAnnounced()
+                && lease.entry().switchover().isEmpty()
+                && !localSwitchover.isDraining()));
   }
 }

@@ -2,6 +2,7 @@ package dev.mpp.core.service.switchover;
 
 import dev.mpp.core.event.PeerState;
 import dev.mpp.core.event.SiteCommand;
+import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.SiteMaintenanceRegistry;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.journal.JournalKind;
@@ -170,6 +171,9 @@ public final class SwitchoverController {
 
   private long stableSinceNanos = LeaseClock.NEVER;
   private int automaticCount;
+
+  /** When a switchover without a traffic hold was first ready for its fence. */
+  private long warnedAtNanos = LeaseClock.NEVER;
 
   /** When this site last proposed an automatic switchover. */
   private long proposedAtNanos = LeaseClock.NEVER;
@@ -369,6 +373,7 @@ public final class SwitchoverController {
     switchoverId = switchover.id();
     startedAtNanos = step.nowNanos();
     markedAtNanos = LeaseClock.NEVER;
+    warnedAtNanos = LeaseClock.NEVER;
     nextProposalAtNanos = LeaseClock.NEVER;
     cancelReason = "";
     if (isolation.isUnreachableForClients()) {
@@ -446,7 +451,7 @@ public final class SwitchoverController {
       // Leaving an unreachable site is a failover, which never waits for routers.
       if (!isolation.isUnreachableForClients() && trafficDrain.isRequired(step.nowNanos())) {
         enterPhase(SwitchoverPhase.DRAIN_TRAFFIC, switchover, trafficDrain.begin(step), step);
-      } else {
+      } else if (awaitWarning(step)) {
         beginFence(switchover, step);
       }
     } else if (step.nowNanos() - startedAtNanos >= switchover.catchUpBudgetNanos()) {
@@ -695,6 +700,23 @@ public final class SwitchoverController {
             new LeaseCommand.CancelSwitchover(origin, topology.name(), switchover.id(), reason));
   }
 
+  /**
+   * Returns true once routers have had time to learn of a planned switchover that holds no traffic.
+   * Leaving an unreachable site does not wait.
+   */
+  private boolean awaitWarning(StepContext step) {
+    if (isolation.isUnreachableForClients()
+        || topology.service().switchoverDrainNanos() > 0
+        || !trafficDrain.hasRouters(step.nowNanos())) {
+      return true;
+    }
+    if (warnedAtNanos == LeaseClock.NEVER) {
+      warnedAtNanos = step.nowNanos();
+      step.emit(new SiteCommand.PublishSnapshot());
+    }
+    return step.nowNanos() - warnedAtNanos >= SiteEvent.Announce.LEAD.toNanos();
+  }
+
   // Forecasts, which change nothing
 
   /**
@@ -705,7 +727,8 @@ public final class SwitchoverController {
     boolean near =
         ownership.switchoverPhase() == SwitchoverPhase.CATCH_UP
             ? cancelReason.isEmpty()
-                && (markedAtNanos != LeaseClock.NEVER
+                && (warnedAtNanos != LeaseClock.NEVER
+                    || markedAtNanos != LeaseClock.NEVER
                     || nowNanos - startedAtNanos < STALL_TIMEOUT_NANOS)
             : proposedAtNanos != LeaseClock.NEVER
                 && proposedAtNanos > startedAtNanos

@@ -67,10 +67,14 @@ public final class TrafficDrain {
    * Returns whether a switchover that starts now has routers to drain and a working server to drain
    * them from.
    */
-  boolean isRequired(long nowNanos) {
+  public boolean isRequired(long nowNanos) {
     return topology.service().switchoverDrainNanos() > 0
         && findServingServer(nowNanos).isPresent()
-        && !routers.findRouters(topology.name(), nowNanos).isEmpty();
+        && hasRouters(nowNanos);
+  }
+
+  boolean hasRouters(long nowNanos) {
+    return !routers.findRouters(topology.name(), nowNanos).isEmpty();
   }
 
   /** Requests a new hold and returns a description for the journal. */

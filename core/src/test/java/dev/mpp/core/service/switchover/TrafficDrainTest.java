@@ -114,9 +114,12 @@ final class TrafficDrainTest extends ControllerFixture {
   }
 
   @Test
-  void skipsPhaseWhenDisabled() {
+  void onlyWarnsRoutersWhenPhaseIsDisabled() {
     start(options -> options.switchoverDrainNanos = 0, FIRST_SERVER);
     requestSwitchover();
+    assertEquals(SwitchoverPhase.CATCH_UP, view().phase());
+    assertNo(SiteCommand.FenceServer.class);
+    advanceWithHealthyTarget(200);
     assertEquals(SwitchoverPhase.FENCE, view().phase());
     assertEquals(Optional.empty(), trafficHold());
   }

@@ -489,6 +489,11 @@ public final class CommandExecutor implements AutoCloseable {
             Collectors.toMap(ServerPollTask::address, ServerPollTask::skippedCycles, Math::max));
   }
 
+  boolean isDeadManLockOverdue(ServerAddress address) {
+    MySqlServer server = localServers.get(address);
+    return server != null && server.isDeadManLockOverdue();
+  }
+
   LeaseStoreHealth leaseStoreHealth() {
     return leaseStore.health();
   }

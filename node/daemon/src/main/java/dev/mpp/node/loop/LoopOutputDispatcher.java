@@ -271,6 +271,11 @@ public final class LoopOutputDispatcher implements NodeLoop.Output {
   }
 
   @Override
+  public boolean isDeadManLockOverdue(ServerAddress server) {
+    return executor.isDeadManLockOverdue(server);
+  }
+
+  @Override
   public LeaseStoreHealth leaseStoreHealth() {
     return executor.leaseStoreHealth();
   }

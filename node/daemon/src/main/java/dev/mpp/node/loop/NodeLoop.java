@@ -106,6 +106,11 @@ public final class NodeLoop implements AutoCloseable {
     /** Returns the number of skipped poll cycles for each server that has any. */
     Map<ServerAddress, Long> skippedPolls();
 
+    /** Returns whether the server's dead-man lock is lost or about to time out. Must not block. */
+    default boolean isDeadManLockOverdue(ServerAddress server) {
+      return false;
+    }
+
     LeaseStoreHealth leaseStoreHealth();
 
     /** Returns the problems to report in this node's view. Must not block. */
@@ -161,7 +166,7 @@ public final class NodeLoop implements AutoCloseable {
       boolean insecure,
       Consumer<Throwable> onFatal) {
     this.controller = controller;
-    this.assembler = new SnapshotAssembler(controller);
+    this.assembler = new SnapshotAssembler(controller, output::isDeadManLockOverdue);
     this.output = output;
     this.claimPacer = new ClaimPacer(output::perform);
     this.time = time;

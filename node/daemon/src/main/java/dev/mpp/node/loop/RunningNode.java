@@ -20,6 +20,7 @@ import dev.mpp.view.routing.LoadBalancerCheck;
 import dev.mpp.view.snapshot.NodeSnapshot;
 import dev.mpp.view.snapshot.NodeSnapshot.SiteAddress;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,6 +28,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -190,8 +192,30 @@ public final class RunningNode {
     requireStarted(loop).postFromPoller(event);
   }
 
-  /** Queues an operator command. The future completes with its results. */
+  /**
+   * Warns routers if the command will fence an ACTIVE server, and then blocks for a moment so that
+   * the warning arrives first. A stalled event loop holds the caller up no longer than that again.
+   */
+  public void announce(SiteEvent request) {
+    if (!SiteEvent.Announce.appliesTo(request)) {
+      return;
+    }
+    Duration lead = SiteEvent.Announce.LEAD;
+    List<OperatorResult> reply =
+        requireStarted(loop)
+            .submitRequest(new SiteEvent.Announce(request))
+            .completeOnTimeout(List.of(), lead.toNanos(), TimeUnit.NANOSECONDS)
+            .join();
+    try {
+      Thread.sleep(reply.isEmpty() ? Duration.ZERO : lead);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** {@linkplain #announce Announces} and queues an operator command, and returns its results. */
   public CompletableFuture<List<OperatorResult>> submitRequest(SiteEvent request) {
+    announce(request);
     return requireStarted(loop).submitRequest(request);
   }
 

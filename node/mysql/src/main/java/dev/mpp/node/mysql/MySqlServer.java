@@ -50,6 +50,11 @@ public interface MySqlServer extends AutoCloseable {
     record ConnectFailed(PollFailure failure, String error) implements PollResult {}
   }
 
+  /** Returns whether the dead-man lock is wanted but lost or about to time out. Never blocks. */
+  default boolean isDeadManLockOverdue() {
+    return false;
+  }
+
   /** Executes the command, or reports why it failed, within the timeout. */
   CommandResult execute(ServerCommand command, Duration timeout);
 

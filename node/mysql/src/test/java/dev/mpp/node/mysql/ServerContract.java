@@ -153,6 +153,20 @@ abstract class ServerContract extends RealServerTestBase {
   }
 
   @Test
+  void reportsDeadManLockAsOverdueOnceRefreshesStop() throws Exception {
+    assertFalse(server.delegate.isDeadManLockOverdue());
+    server.holdDeadManLock();
+    await("the lock is held", () -> db.evaluatesTrue("IS_USED_LOCK('mpp_lease') > 0"));
+    await("it is not overdue", () -> !server.delegate.isDeadManLockOverdue());
+    server.holdDeadManLock(millis(0));
+    await("it is overdue", server.delegate::isDeadManLockOverdue);
+    server.holdDeadManLock();
+    await("it is refreshed again", () -> !server.delegate.isDeadManLockOverdue());
+    server.releaseDeadManLock();
+    assertFalse(server.delegate.isDeadManLockOverdue());
+  }
+
+  @Test
   void reschedulesDeadManAfterClockIsSetBack() throws Exception {
     server.holdDeadManLock();
     await("the lock is held", () -> db.evaluatesTrue("IS_USED_LOCK('mpp_lease') > 0"));

@@ -72,6 +72,11 @@ final class DeadManLock implements AutoCloseable {
   private volatile boolean sessionWanted;
   private volatile long holdUntilNanos;
   private volatile long refreshAnsweredAtNanos;
+
+  /** When the lock was last requested anew, acquired or used for a statement. */
+  private volatile long usedAtNanos;
+
+  private volatile boolean acquiredSinceRequest;
   private final AtomicLong extensionCount = new AtomicLong();
   private volatile boolean closed;
   private volatile boolean conflict;
@@ -109,6 +114,10 @@ final class DeadManLock implements AutoCloseable {
       extensionCount.incrementAndGet();
     }
     holdUntilNanos = deadlineNanos;
+    if (!requested) {
+      usedAtNanos = clock.getAsLong();
+      acquiredSinceRequest = false;
+    }
     requested = true;
     if (idle) {
       LockSupport.unpark(refresher);
@@ -164,6 +173,14 @@ final class DeadManLock implements AutoCloseable {
     return holdingSessionId() != 0 && refreshAnsweredAtNanos - instantNanos > 0;
   }
 
+  /** Returns whether the requested lock was lost, or has missed three of its five refreshes. */
+  boolean isOverdue() {
+    long nowNanos = clock.getAsLong();
+    long idleNanos = Math.min(nowNanos - refreshAnsweredAtNanos, nowNanos - usedAtNanos);
+    return requested
+        && ((acquiredSinceRequest && !locked) || idleNanos > lockTimeout.toNanos() * 3 / 5);
+  }
+
   /**
    * Returns how often the hold deadline was extended. A change means that the lease was just
    * renewed.
@@ -200,6 +217,7 @@ final class DeadManLock implements AutoCloseable {
       }
       throw e;
     } finally {
+      usedAtNanos = clock.getAsLong();
       promotingSessionId = 0;
       sessionLock.unlock();
     }
@@ -358,6 +376,10 @@ final class DeadManLock implements AutoCloseable {
       notHeldReason = acquired ? "" : NAME + " is held by another session";
       conflict = !acquired;
       locked = acquired;
+      if (acquired) {
+        usedAtNanos = clock.getAsLong();
+        acquiredSinceRequest = true;
+      }
     } catch (ServerCallException e) {
       disconnect(e.getMessage());
     }

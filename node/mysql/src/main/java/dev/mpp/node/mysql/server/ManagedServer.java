@@ -609,6 +609,11 @@ final class ManagedServer implements MySqlServer {
   }
 
   @Override
+  public boolean isDeadManLockOverdue() {
+    return context.deadManLock.isOverdue();
+  }
+
+  @Override
   public void onConnectionLost(Runnable listener) {
     tripwire.setConnectionLostListener(listener);
   }

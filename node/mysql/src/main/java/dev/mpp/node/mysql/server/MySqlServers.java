@@ -170,6 +170,11 @@ public final class MySqlServers {
     }
 
     @Override
+    public boolean isDeadManLockOverdue() {
+      return delegate.isDeadManLockOverdue();
+    }
+
+    @Override
     public void holdDeadManUntil(long deadlineNanos) {
       delegate.holdDeadManUntil(deadlineNanos);
     }

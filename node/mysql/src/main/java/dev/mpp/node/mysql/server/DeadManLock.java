@@ -73,7 +73,7 @@ final class DeadManLock implements AutoCloseable {
   private volatile long holdUntilNanos;
   private volatile long refreshAnsweredAtNanos;
 
-  /** When the lock was last requested anew, acquired or used for a statement. */
+  /** When the lock was last requested again, acquired or used for a statement. */
   private volatile long usedAtNanos;
 
   private volatile boolean acquiredSinceRequest;

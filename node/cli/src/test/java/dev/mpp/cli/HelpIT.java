@@ -68,7 +68,8 @@ class HelpIT {
   @Test
   void suggestedCommandsAndOptionsExist() throws Exception {
     Pattern commandPattern =
-        Pattern.compile("(?<![\\w/.@:-])mpp(?! login barrier)((?: +(?:[\\w%<{/…'$-][^\\s`),;|\"]*))+)");
+        Pattern.compile(
+            "(?<![\\w/.@:-])mpp(?! login barrier)((?: +(?:[\\w%<{/…'$-][^\\s`),;|\"]*))+)");
     CommandLine mpp = Main.commandLine(Terminal.system());
     List<String> wrong = new ArrayList<>();
     int matchCount = 0;

@@ -3,7 +3,7 @@ package dev.mpp.core.model;
 import dev.mpp.core.Buildable;
 import java.util.Optional;
 
-/** What a controller knows at one instant about a service's last confirmed writer. */
+/** A controller's current evidence about a service's last confirmed writer. */
 public sealed interface WriterFacts {
   Writer writer();
 

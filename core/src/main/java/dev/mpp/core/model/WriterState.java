@@ -1,6 +1,6 @@
 package dev.mpp.core.model;
 
-/** What routers may expect of a service's last confirmed writer. */
+/** The state of a service's last confirmed writer, as the routing API reports it. */
 public enum WriterState {
   /** The server accepts writes, and no fence is foreseen. */
   SERVING,

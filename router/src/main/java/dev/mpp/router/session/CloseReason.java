@@ -1,6 +1,6 @@
 package dev.mpp.router.session;
 
-/** Why a client's connection ended. The names are labels of a metric. */
+/** The reason for closing a client's connection. The names are labels of a metric. */
 public enum CloseReason {
   /** The client closed the connection. */
   CLIENT,

@@ -49,7 +49,7 @@ public record Routing(
   public record Hold(String id, long drainDeadlineNanos, long expiresAtNanos) {}
 
   /**
-   * What a router needs besides the destination.
+   * The writer's state, the readers and the pool, for routers.
    *
    * @param state the state of the routing's servers in the routing's epoch
    * @param stateSequence orders the states of one epoch across nodes; 0 if nothing orders it

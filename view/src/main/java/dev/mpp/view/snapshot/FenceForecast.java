@@ -24,7 +24,7 @@ public final class FenceForecast {
   /** The shortest {@code dead-man.timeout}. */
   private static final long MIN_LOCK_TIMEOUT_NANOS = 1_000_000_000L;
 
-  /** Why a fence is foreseen. */
+  /** The reason to expect a fence. */
   public enum Cause {
     /** The server is down or frozen, or is close to its failure limit. */
     FAILED_POLLS,

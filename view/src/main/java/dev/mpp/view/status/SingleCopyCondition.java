@@ -33,7 +33,7 @@ public enum SingleCopyCondition {
   /** The service has one copy, and waits for an operator. */
   NEEDS_OPERATOR;
 
-  /** What a server other than the ACTIVE server contributes. */
+  /** The state of the copy on a server other than the ACTIVE server. */
   private enum Copy {
     PRESENT_OR_RETURNING,
     OUT_OF_SERVICE,

@@ -3,7 +3,7 @@ package dev.mpp.chaos.check;
 import java.util.stream.LongStream;
 
 /**
- * What one application experienced during a fault.
+ * The errors, pauses and data loss of one application during a fault.
  *
  * @param failed the operations that the application reported as failed
  * @param readOnlyErrors the errors that said that the server was read-only

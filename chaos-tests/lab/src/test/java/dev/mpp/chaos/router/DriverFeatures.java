@@ -44,7 +44,7 @@ final class DriverFeatures {
   private static final String SEVERAL_STATEMENTS = "SELECT 1; DO 2; " + MISLEADING_ROWS + "; DO 4";
   private static final int LARGEST_PACKET_BYTES = 0xff_ffff;
 
-  /** What the router can know about a connection that has used the feature. */
+  /** The router's ability to follow a connection that has used the feature. */
   enum Kind {
     /** The router follows the requests and transactions. */
     FOLLOWED,

@@ -4,6 +4,7 @@ import dev.mpp.core.check.CheckId;
 import dev.mpp.core.check.Finding;
 import dev.mpp.core.check.Severity;
 import dev.mpp.core.model.NetworkAlert;
+import dev.mpp.core.model.ReseedAdvice;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerType;
 import dev.mpp.core.model.ServiceName;
@@ -136,7 +137,7 @@ public record Readiness(
         active,
         filterAndSort(activeFindings, service, profiles),
         standbys,
-        ReseedAdvice.of(activeProfile));
+        activeProfile.map(ServerProfile::reseedAdvice).orElse(ReseedAdvice.NONE));
   }
 
   /**

@@ -2,6 +2,7 @@ package dev.mpp.core.readiness;
 
 import dev.mpp.core.Buildable;
 import dev.mpp.core.check.Finding;
+import dev.mpp.core.model.ReseedAdvice;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServiceName;
@@ -227,5 +228,17 @@ public record ServerProfile(
   public long measurement(String name) {
     String value = section(Kind.MEASURE).getOrDefault(name, "");
     return value.matches("[0-9]{1,18}") ? Long.parseLong(value) : -1;
+  }
+
+  /** Returns the advice that the server's node has published with this profile. */
+  public ReseedAdvice reseedAdvice() {
+    Map<String, String> values = section(Kind.RESEED);
+    return new ReseedAdvice(
+        values.getOrDefault("option", ""), values.getOrDefault("prerequisite", ""));
+  }
+
+  public ServerProfile withReseedAdvice(ReseedAdvice advice) {
+    return withSection(
+        Kind.RESEED, Map.of("option", advice.option(), "prerequisite", advice.prerequisite()));
   }
 }

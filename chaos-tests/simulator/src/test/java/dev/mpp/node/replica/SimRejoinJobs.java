@@ -2,9 +2,9 @@ package dev.mpp.node.replica;
 
 import dev.mpp.core.diagnosis.NodeWarning;
 import dev.mpp.core.model.LossReport;
+import dev.mpp.core.model.ReseedAdvice;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.SiteId;
-import dev.mpp.core.readiness.ReseedAdvice;
 import dev.mpp.node.admin.RepairRefusedException;
 import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.view.snapshot.NodeSnapshot;

@@ -3,7 +3,7 @@ package dev.mpp.node.admin;
 import dev.mpp.core.check.CheckId;
 import dev.mpp.core.check.Finding;
 import dev.mpp.core.check.Severity;
-import dev.mpp.core.readiness.ReseedAdvice;
+import dev.mpp.core.model.ReseedAdvice;
 import dev.mpp.core.text.PlainText;
 import dev.mpp.node.mysql.check.ApplicationTable.Storage;
 import java.util.List;

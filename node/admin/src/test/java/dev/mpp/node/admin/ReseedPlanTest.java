@@ -2,7 +2,7 @@ package dev.mpp.node.admin;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.mpp.core.readiness.ReseedAdvice;
+import dev.mpp.core.model.ReseedAdvice;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;

@@ -533,7 +533,7 @@ public final class ServerProfileCollector extends PeriodicWorker {
     }
     Instant now = Instant.ofEpochMilli(node.time().wallMillis());
     findings.addAll(new KeptFiles(node.config().dataDir()).describe(site, now));
-    return plan.toAdvice().addTo(profile.withFindings(findings));
+    return profile.withFindings(findings).withReseedAdvice(plan.toAdvice());
   }
 
   /**

@@ -6,13 +6,14 @@ import dev.mpp.core.diagnosis.SiteDiagnosis;
 import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.LossEvidence;
 import dev.mpp.core.model.NetworkAlert;
+import dev.mpp.core.model.ReseedAdvice;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.core.readiness.Readiness;
-import dev.mpp.core.readiness.ReseedAdvice;
+import dev.mpp.core.readiness.ServerProfile;
 import dev.mpp.core.readiness.StandbyReadiness;
 import dev.mpp.core.text.PlainText;
 import dev.mpp.node.config.NotifyConfig.Event;
@@ -814,7 +815,10 @@ final class NotificationPlanner {
                     + ": "
                     + fault.describe(outageHistory.faultDurationMillis(name, fault, nowNanos))
                     + " -> "
-                    + ReseedAdvice.of(inspections.findProfile(site, name, serverView.address()))
+                    + inspections
+                        .findProfile(site, name, serverView.address())
+                        .map(ServerProfile::reseedAdvice)
+                        .orElse(ReseedAdvice.NONE)
                         .complete(fault.remoteRemedy())),
         "%s at %s has recovered (%s)".formatted(serverView.address(), site, name),
         serverFault

@@ -6,10 +6,11 @@ import dev.mpp.core.model.ErrantInspection;
 import dev.mpp.core.model.LossEvidence;
 import dev.mpp.core.model.LossReport;
 import dev.mpp.core.model.OperatorResult;
+import dev.mpp.core.model.ReseedAdvice;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
-import dev.mpp.core.readiness.ReseedAdvice;
+import dev.mpp.core.readiness.ServerProfile;
 import dev.mpp.core.readiness.StandbyReadiness;
 import dev.mpp.node.admin.BinlogArchive;
 import dev.mpp.node.admin.DivergedReplicaCheck;
@@ -260,7 +261,11 @@ public final class AutoRejoinWorker extends PeriodicWorker {
   private RejoinProblem reportProblem(Job job, Exception failure, boolean repeated) {
     SiteId site = node.config().site();
     ServerAddress server = job.target().server();
-    var advice = ReseedAdvice.of(profiles.findProfile(site, job.target().service().name(), server));
+    var advice =
+        profiles
+            .findProfile(site, job.target().service().name(), server)
+            .map(ServerProfile::reseedAdvice)
+            .orElse(ReseedAdvice.NONE);
     var problem = RejoinProblem.of(site, server, advice, failure, repeated);
     job.target()
         .journal(node, problem.needsOperator() ? "REFUSED" : "FAILED", problem.warning().message());

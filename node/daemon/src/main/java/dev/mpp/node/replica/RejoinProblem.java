@@ -2,9 +2,9 @@ package dev.mpp.node.replica;
 
 import dev.mpp.core.diagnosis.NodeWarning;
 import dev.mpp.core.model.FaultCode;
+import dev.mpp.core.model.ReseedAdvice;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.SiteId;
-import dev.mpp.core.readiness.ReseedAdvice;
 import dev.mpp.node.admin.RepairRefusedException;
 import dev.mpp.node.admin.RepairRefusedException.Reason;
 import java.util.Set;

@@ -1,11 +1,8 @@
-package dev.mpp.core.readiness;
+package dev.mpp.core.model;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
-import dev.mpp.core.model.ConsistencyRisk;
-import dev.mpp.core.model.FaultCode;
-import dev.mpp.core.model.ServerAddress;
 import java.util.Arrays;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;

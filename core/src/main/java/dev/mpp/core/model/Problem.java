@@ -1,0 +1,37 @@
+package dev.mpp.core.model;
+
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Something that is wrong, and what to do about it. Decisions use the code, never the text. The
+ * parts stay separate until a screen or a notification shows them. Immutable.
+ *
+ * @param description the condition, as one clause without a final period
+ * @param details the cause and the consequences, one fact per entry; empty entries are omitted
+ */
+public record Problem(FaultCode code, String description, List<String> details, Remedy remedy) {
+  public Problem {
+    details = details.stream().filter(detail -> !detail.isEmpty()).toList();
+  }
+
+  /** Creates a problem without details. */
+  public Problem(FaultCode code, String description, Remedy remedy) {
+    this(code, description, List.of(), remedy);
+  }
+
+  /** Returns the description followed by the details. */
+  public List<String> clauses() {
+    return Stream.concat(Stream.of(description), details.stream()).toList();
+  }
+
+  /** Returns the description and the details in one line. */
+  public String describe() {
+    return String.join("; ", clauses());
+  }
+
+  /** Like {@link #describe()}, followed by the remedy. */
+  public String describe(CommandContext context) {
+    return describe() + (remedy.isEmpty() ? "" : " -> " + context.toLine(remedy));
+  }
+}

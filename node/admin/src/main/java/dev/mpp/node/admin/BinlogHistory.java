@@ -6,7 +6,6 @@ import dev.mpp.core.model.MariaDbGtidSet;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.text.ElapsedTime;
 import dev.mpp.core.text.PlainText;
-import dev.mpp.node.admin.ErrantTransactionReverter.AdminSessionFactory;
 import dev.mpp.node.mysql.ErrantGtidSet;
 import dev.mpp.node.mysql.binlog.BinlogReader;
 import dev.mpp.node.mysql.binlog.BinlogReader.LogFile;
@@ -79,7 +78,7 @@ public final class BinlogHistory {
   public static BinlogHistory inspect(
       AdminSessionFactory sessions, ServerSession active, ErrantGtidSet discarded)
       throws IOException {
-    return ErrantTransactionReverter.runWithRetry(
+    return FenceRetry.runWithRetry(
         sessions,
         server -> {
           var history = new BinlogHistory(sessions, server, active.address(), discarded);
@@ -224,7 +223,7 @@ public final class BinlogHistory {
       BinlogArchive archive, boolean skipsDamage, Instant now, List<String> damaged)
       throws IOException {
     String state =
-        ErrantTransactionReverter.runWithRetry(
+        FenceRetry.runWithRetry(
             sessions, session -> Rows.text(session.readGtidsAndReadOnly(), "state"));
     String digest = UUID.nameUUIDFromBytes((needed + state + discarded).getBytes(UTF_8)).toString();
     String name = "%s-%d-%s".formatted(server.host(), server.port(), digest.substring(0, 8));
@@ -234,7 +233,7 @@ public final class BinlogHistory {
     }
     try (BinlogArchive.Writer writer = archive.create(name, neededBytes(), now)) {
       long serverEpochSeconds =
-          ErrantTransactionReverter.runWithRetry(
+          FenceRetry.runWithRetry(
               sessions,
               session ->
                   Long.parseLong(Rows.queryValue(session.connection(), "SELECT UNIX_TIMESTAMP()")));
@@ -275,7 +274,7 @@ public final class BinlogHistory {
   private Map<Long, String> readMariaDbStartPosition() throws IOException {
     Map<Long, String> position = new TreeMap<>();
     try {
-      if (ErrantTransactionReverter.runWithRetry(
+      if (FenceRetry.runWithRetry(
               sessions,
               session -> BinlogReader.previousGtids(session.connection(), needed.getFirst().name()))
           instanceof MariaDbGtidSet start) {

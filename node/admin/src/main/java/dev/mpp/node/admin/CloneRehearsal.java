@@ -33,7 +33,7 @@ final class CloneRehearsal {
   static void run(ServerReseeder reseeder) throws IOException {
     try {
       var _ =
-          ErrantTransactionReverter.runWithRetry(
+          FenceRetry.runWithRetry(
               () -> reseeder.openAdminSession(reseeder.server()),
               recipient -> {
                 rehearse(reseeder, recipient);

@@ -1,6 +1,5 @@
 package dev.mpp.node.admin;
 
-import dev.mpp.node.admin.ErrantTransactionReverter.AdminSessionFactory;
 import dev.mpp.node.admin.TableDefinition.Column;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Rows;

@@ -181,9 +181,7 @@ public record CopyCompleteness(ServerReseeder reseeder, CopyMethod method) {
    * @param activeSessions opens an administrator's session on the ACTIVE server
    */
   public static void requireCompleteStandby(
-      CopyMethod method,
-      ServerSession standby,
-      ErrantTransactionReverter.AdminSessionFactory activeSessions)
+      CopyMethod method, ServerSession standby, AdminSessionFactory activeSessions)
       throws IOException {
     List<ApplicationTable> tables = ApplicationTable.list(standby);
     List<ApplicationTable> inMemory =

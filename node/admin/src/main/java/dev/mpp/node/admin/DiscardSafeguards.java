@@ -1,6 +1,5 @@
 package dev.mpp.node.admin;
 
-import dev.mpp.node.admin.ErrantTransactionReverter.AdminSessionFactory;
 import dev.mpp.node.admin.RejoinSupervisor.BinaryLogs;
 import dev.mpp.node.admin.RejoinSupervisor.Change;
 import dev.mpp.node.admin.RejoinSupervisor.Discard;
@@ -131,7 +130,7 @@ final class DiscardSafeguards {
     BinaryLogs logs =
         () -> {
           hasRotatedLogs = true;
-          return ErrantTransactionReverter.runWithRetry(sessions, BinlogHistory::closeBinaryLogs);
+          return FenceRetry.runWithRetry(sessions, BinlogHistory::closeBinaryLogs);
         };
     if (supervisor.isInteractive()) {
       return logs;

@@ -44,12 +44,10 @@ public record ErrantTransactionExport(ErrantGtidSet errant, ServerAddress active
    * @throws IOException if the server fails or the disk has no room; no file is left behind
    */
   public boolean export(
-      ErrantTransactionReverter.AdminSessionFactory sessions,
-      Optional<Transaction> knownFirst,
-      @Nullable Path file)
+      AdminSessionFactory sessions, Optional<Transaction> knownFirst, @Nullable Path file)
       throws IOException {
     Optional<String> incompleteReason =
-        ErrantTransactionReverter.runWithRetry(
+        FenceRetry.runWithRetry(
             sessions,
             session ->
                 file == null
@@ -72,7 +70,7 @@ public record ErrantTransactionExport(ErrantGtidSet errant, ServerAddress active
    * @return why the export is incomplete, or empty if it is complete
    */
   private Optional<String> writeFiles(
-      ErrantTransactionReverter.AdminSessionFactory sessions,
+      AdminSessionFactory sessions,
       ServerSession session,
       Optional<Transaction> knownFirst,
       Path file)
@@ -138,7 +136,7 @@ public record ErrantTransactionExport(ErrantGtidSet errant, ServerAddress active
 
   /** Returns why the events are incomplete, if repeating the export cannot change that. */
   private Optional<String> read(
-      ErrantTransactionReverter.AdminSessionFactory sessions,
+      AdminSessionFactory sessions,
       ServerSession session,
       Optional<Transaction> knownFirst,
       ErrantListing listing,

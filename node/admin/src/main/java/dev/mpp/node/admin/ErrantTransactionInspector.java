@@ -14,7 +14,6 @@ import dev.mpp.node.admin.ErrantTransactionReader.Rollback;
 import dev.mpp.node.admin.ErrantTransactionReader.RowEvent;
 import dev.mpp.node.admin.ErrantTransactionReader.Savepoint;
 import dev.mpp.node.admin.ErrantTransactionReader.Statement;
-import dev.mpp.node.admin.ErrantTransactionReverter.AdminSessionFactory;
 import dev.mpp.node.mysql.binlog.BinlogReader;
 import dev.mpp.node.mysql.binlog.BinlogReader.Transaction;
 import dev.mpp.node.mysql.binlog.GtidCollector;
@@ -79,8 +78,7 @@ public final class ErrantTransactionInspector {
    */
   public static ErrantInspection inspect(
       LossReport report, AdminSessionFactory sessions, ServerSession active) throws IOException {
-    return ErrantTransactionReverter.runWithRetry(
-        sessions, server -> inspect(report, sessions, server, active));
+    return FenceRetry.runWithRetry(sessions, server -> inspect(report, sessions, server, active));
   }
 
   private static ErrantInspection inspect(

@@ -3,7 +3,6 @@ package dev.mpp.node.admin;
 import static dev.mpp.node.admin.EventCursor.HEADER_BYTES;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.mpp.node.admin.ErrantTransactionReverter.AdminSessionFactory;
 import dev.mpp.node.admin.RevertRefusal.Kind;
 import dev.mpp.node.mysql.binlog.BinlogReader.Transaction;
 import dev.mpp.node.mysql.binlog.TransactionSearch;

@@ -2,15 +2,12 @@ package dev.mpp.node.admin;
 
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.ServerAddress;
-import dev.mpp.mysqlguard.InvalidResponseException;
 import dev.mpp.node.mysql.ErrantGtidSet;
 import dev.mpp.node.mysql.binlog.BinlogReader;
 import dev.mpp.node.mysql.binlog.BinlogReader.Transaction;
 import dev.mpp.node.mysql.binlog.HarmlessErrantTransactions;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Rows;
-import dev.mpp.node.mysql.sql.ServerCallException;
-import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.sql.SqlQuoting;
 import dev.mpp.node.mysql.sql.StoredProcedures;
 import dev.mpp.node.mysql.statements.ReplicationChannel;
@@ -47,11 +44,6 @@ public final class ErrantTransactionReverter {
   private static final int MAX_ATTEMPTS = 50;
   private static final Duration RETRY_DELAY = Duration.ofMillis(20);
 
-  /** Opens administrator sessions on one server. */
-  public interface AdminSessionFactory {
-    ServerSession open() throws IOException;
-  }
-
   private final AdminSessionFactory sessions;
   private final ErrantTransactionCheck comparison;
   private final RevertLimits limits;
@@ -84,53 +76,9 @@ public final class ErrantTransactionReverter {
   public static ErrantTransactionReverter plan(
       AdminSessionFactory sessions, ErrantTransactionCheck comparison, RevertLimits limits)
       throws IOException {
-    return runWithRetry(
+    return FenceRetry.runWithRetry(
         sessions,
         server -> new ErrantTransactionReverter(sessions, comparison, limits).analyze(server));
-  }
-
-  /** An operation that is safe to repeat in a new session. */
-  public interface RetryableStep<T> {
-    T run(ServerSession server) throws IOException, SQLException;
-  }
-
-  /**
-   * Runs a step, retrying in a new session if a fence interrupts it. MPP kills sessions on a former
-   * ACTIVE server and when it finds MySQL writable for administrators.
-   */
-  public static <T> T runWithRetry(AdminSessionFactory sessions, RetryableStep<T> step)
-      throws IOException {
-    return retryAfterFence(
-        () -> {
-          try (ServerSession server = sessions.open()) {
-            return step.run(server);
-          }
-        });
-  }
-
-  /** An operation that opens its own session, and is safe to repeat. */
-  interface Attempt<T> {
-    T run() throws IOException, SQLException;
-  }
-
-  static <T> T retryAfterFence(Attempt<T> attempt) throws IOException {
-    for (int attemptsLeft = MAX_ATTEMPTS; ; attemptsLeft--) {
-      try {
-        return attempt.run();
-      } catch (IOException | SQLException e) {
-        Throwable cause = e instanceof IOException && e.getCause() != null ? e.getCause() : e;
-        ServerCallException failure = ServerCallException.of(cause);
-        boolean interruptedByFence =
-            ServerError.READ_ONLY.matches(failure.errorCode())
-                || (failure.kind() == ServerCallException.Kind.LOST
-                    && !(cause instanceof IOException)
-                    && !InvalidResponseException.isCauseOf(e));
-        if (!interruptedByFence || attemptsLeft == 1) {
-          throw e instanceof IOException io ? io : new IOException(e.getMessage(), e);
-        }
-        LockSupport.parkNanos(RETRY_DELAY.toNanos());
-      }
-    }
   }
 
   /** Finds the first reason, if any, that prevents a revert. */
@@ -210,7 +158,7 @@ public final class ErrantTransactionReverter {
       Path spoolDirectory)
       throws IOException {
     var reservation = new GtidReservation(active, otherServers, externalReplicas);
-    return runWithRetry(sessions, server -> revert(server, reservation, spoolDirectory));
+    return FenceRetry.runWithRetry(sessions, server -> revert(server, reservation, spoolDirectory));
   }
 
   /**
@@ -243,7 +191,7 @@ public final class ErrantTransactionReverter {
         revertRows(server, active, spoolDirectory);
       } catch (RevertRefusedException e) {
         // The rejoin lock excludes neither a node of MPP 0.2 nor a holder whose session was killed.
-        if (runWithRetry(
+        if (FenceRetry.runWithRetry(
             sessions, s -> RevertRecord.containsAll(s.connection(), comparison.errant()))) {
           throw new RepairRefusedException(
               RepairRefusedException.Reason.STATE_CHANGED,

@@ -6,7 +6,6 @@ import dev.mpp.core.model.MariaDbGtidSet;
 import dev.mpp.core.model.MariaDbGtidSet.Range;
 import dev.mpp.core.model.MySqlGtidSet;
 import dev.mpp.core.model.ServerAddress;
-import dev.mpp.node.admin.ErrantTransactionReverter.AdminSessionFactory;
 import dev.mpp.node.mysql.ErrantGtidSet;
 import dev.mpp.node.mysql.binlog.HarmlessErrantTransactions;
 import dev.mpp.node.mysql.check.ServerSession;

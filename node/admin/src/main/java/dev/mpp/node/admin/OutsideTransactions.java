@@ -4,7 +4,6 @@ import dev.mpp.core.model.HeartbeatGtids;
 import dev.mpp.core.model.MariaDbGtidSet;
 import dev.mpp.core.model.MySqlGtidSet;
 import dev.mpp.core.model.ServerAddress;
-import dev.mpp.node.admin.ErrantTransactionReverter.AdminSessionFactory;
 import dev.mpp.node.mysql.ErrantGtidSet;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Rows;

@@ -3,8 +3,7 @@ package dev.mpp.node.admin;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.HoldPurpose;
 import dev.mpp.core.model.ServerAddress;
-import dev.mpp.node.admin.ErrantTransactionReverter.AdminSessionFactory;
-import dev.mpp.node.admin.ErrantTransactionReverter.RetryableStep;
+import dev.mpp.node.admin.FenceRetry.RetryableStep;
 import dev.mpp.node.admin.RejoinOptions.Repair;
 import dev.mpp.node.admin.RejoinSupervisor.Change;
 import dev.mpp.node.admin.RepairRefusedException.Reason;
@@ -101,7 +100,9 @@ public final class Rejoin {
   }
 
   private RejoinLock acquireLock() throws IOException {
-    lock = RejoinLock.acquire(servers.observerSessions(servers.server()), supervisor);
+    lock =
+        RejoinLock.acquire(
+            servers.observerSessions(servers.server()), supervisor.isInteractive(), supervisor);
     return lock;
   }
 
@@ -507,7 +508,7 @@ public final class Rejoin {
   }
 
   private <T> T runAsObserver(RetryableStep<T> step) throws IOException {
-    return ErrantTransactionReverter.runWithRetry(servers.observerSessions(servers.server()), step);
+    return FenceRetry.runWithRetry(servers.observerSessions(servers.server()), step);
   }
 
   private static RepairRefusedException refusal(Reason reason, String message) {

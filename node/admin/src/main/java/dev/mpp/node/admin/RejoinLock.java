@@ -1,6 +1,5 @@
 package dev.mpp.node.admin;
 
-import dev.mpp.node.admin.ErrantTransactionReverter.AdminSessionFactory;
 import dev.mpp.node.admin.RepairRefusedException.Reason;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Rows;
@@ -35,16 +34,19 @@ final class RejoinLock implements AutoCloseable {
   private static final Duration RENEWAL_INTERVAL = Duration.ofSeconds(10);
 
   private final AdminSessionFactory sessions;
-  private final RejoinSupervisor supervisor;
+  private final boolean isInteractive;
+  private final ProgressReporter reporter;
   private final Thread renewer;
   private ServerSession session;
   private boolean hasWaited;
   private volatile boolean isClosed;
 
-  private RejoinLock(AdminSessionFactory sessions, RejoinSupervisor supervisor) throws IOException {
+  private RejoinLock(AdminSessionFactory sessions, boolean isInteractive, ProgressReporter reporter)
+      throws IOException {
     this.sessions = sessions;
-    this.supervisor = supervisor;
-    this.session = openLockedSession(supervisor.isInteractive());
+    this.isInteractive = isInteractive;
+    this.reporter = reporter;
+    this.session = openLockedSession(isInteractive);
     this.renewer = Thread.ofVirtual().name("rejoin-lock").unstarted(this::renewUntilClosed);
   }
 
@@ -53,9 +55,10 @@ final class RejoinLock implements AutoCloseable {
    *
    * @throws RepairRefusedException if another repair holds the lock
    */
-  static RejoinLock acquire(AdminSessionFactory sessions, RejoinSupervisor supervisor)
+  static RejoinLock acquire(
+      AdminSessionFactory sessions, boolean isInteractive, ProgressReporter reporter)
       throws IOException {
-    var lock = new RejoinLock(sessions, supervisor);
+    var lock = new RejoinLock(sessions, isInteractive, reporter);
     lock.renewer.start();
     return lock;
   }
@@ -68,7 +71,7 @@ final class RejoinLock implements AutoCloseable {
   }
 
   private ServerSession openLockedSession(boolean waitsForAutomatic) throws IOException {
-    return ErrantTransactionReverter.retryAfterFence(
+    return FenceRetry.retryAfterFence(
         () -> {
           ServerSession opened = sessions.open();
           try {
@@ -83,7 +86,7 @@ final class RejoinLock implements AutoCloseable {
 
   private void lock(ServerSession opened, boolean waitsForAutomatic) throws IOException {
     opened.execute(c -> Rows.query(c, "SET SESSION wait_timeout = " + IDLE_TIMEOUT.toSeconds()));
-    if (!supervisor.isInteractive()) {
+    if (!isInteractive) {
       var _ = opened.tryNamedLock(AUTOMATIC_MARKER, WAIT_SECONDS);
     }
     while (!opened.tryNamedLock(NAME, WAIT_SECONDS)) {
@@ -96,7 +99,7 @@ final class RejoinLock implements AutoCloseable {
       }
       if (!hasWaited) {
         hasWaited = true;
-        supervisor.report("waiting for the automatic rejoin of " + opened.address() + " to end");
+        reporter.report("waiting for the automatic rejoin of " + opened.address() + " to end");
       }
     }
   }

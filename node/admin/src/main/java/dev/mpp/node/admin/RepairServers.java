@@ -1,7 +1,6 @@
 package dev.mpp.node.admin;
 
 import dev.mpp.core.model.ServerAddress;
-import dev.mpp.node.admin.ErrantTransactionReverter.AdminSessionFactory;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.check.ServerSession;
 import java.io.IOException;

@@ -44,8 +44,7 @@ public final class Reseed {
    * MPP's fencing procedure is missing. A held server is never ACTIVE.
    */
   void fenceAfterInterruptedCopy() throws IOException {
-    if (ErrantTransactionReverter.runWithRetry(
-            servers.observerSessions(recipient), ServerSession::isWritable)
+    if (FenceRetry.runWithRetry(servers.observerSessions(recipient), ServerSession::isWritable)
         && supervisor.findServerView(recipient).filter(ServerView::isForcedFailed).isPresent()) {
       try (ServerSession session = servers.privilegedSessions(recipient).open()) {
         ServerReseeder.ensureReadOnly(session);

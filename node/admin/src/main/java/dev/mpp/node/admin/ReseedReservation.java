@@ -4,7 +4,6 @@ import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.MariaDbGtidSet;
 import dev.mpp.core.model.MySqlGtidSet;
 import dev.mpp.core.model.ServerAddress;
-import dev.mpp.node.admin.ErrantTransactionReverter.AdminSessionFactory;
 import dev.mpp.node.mysql.ErrantGtidSet;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Rows;
@@ -169,7 +168,7 @@ public record ReseedReservation(
   }
 
   private void runMaintenance(ServerAddress server, List<String> statements) throws IOException {
-    ErrantTransactionReverter.runWithRetry(
+    FenceRetry.runWithRetry(
         administrator.apply(server),
         session -> {
           session.runMaintenance(statements);

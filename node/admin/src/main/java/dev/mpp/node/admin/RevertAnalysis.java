@@ -11,7 +11,6 @@ import dev.mpp.node.admin.ErrantTransactionReader.Rollback;
 import dev.mpp.node.admin.ErrantTransactionReader.RowEvent;
 import dev.mpp.node.admin.ErrantTransactionReader.Savepoint;
 import dev.mpp.node.admin.ErrantTransactionReader.Statement;
-import dev.mpp.node.admin.ErrantTransactionReverter.AdminSessionFactory;
 import dev.mpp.node.admin.RevertRefusal.Kind;
 import dev.mpp.node.mysql.ErrantGtidSet;
 import dev.mpp.node.mysql.binlog.BinlogReader;

@@ -1,7 +1,6 @@
 package dev.mpp.node.admin;
 
 import dev.mpp.core.model.GtidSet;
-import dev.mpp.node.admin.ErrantTransactionReverter.AdminSessionFactory;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerError;
@@ -137,8 +136,7 @@ public final class RevertedRowComparison {
    * @param sessions opens sessions on the reverted server that may read and change every table
    */
   public static RevertedRowComparison load(AdminSessionFactory sessions) throws IOException {
-    return ErrantTransactionReverter.runWithRetry(
-        sessions, server -> new RevertedRowComparison(sessions, server));
+    return FenceRetry.runWithRetry(sessions, server -> new RevertedRowComparison(sessions, server));
   }
 
   /** Returns whether there is anything to {@link #run}. */
@@ -157,8 +155,7 @@ public final class RevertedRowComparison {
   public int run(ServerSession active, Duration timeout) throws IOException {
     long deadlineNanos = System.nanoTime() + timeout.toNanos();
     return isPending
-        ? ErrantTransactionReverter.runWithRetry(
-            sessions, server -> run(server, active, deadlineNanos))
+        ? FenceRetry.runWithRetry(sessions, server -> run(server, active, deadlineNanos))
         : 0;
   }
 

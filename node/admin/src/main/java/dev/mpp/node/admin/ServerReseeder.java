@@ -172,7 +172,7 @@ public record ServerReseeder(
   /** Drops the tables that an earlier CLONE left without files, at which the next one fails. */
   private void dropUnreadableTables() throws IOException {
     var _ =
-        ErrantTransactionReverter.runWithRetry(
+        FenceRetry.runWithRetry(
             () -> openAdminSession(server),
             recipient -> {
               for (ApplicationTable table : ApplicationTable.list(recipient)) {
@@ -284,7 +284,7 @@ public record ServerReseeder(
       return session;
     }
     try {
-      return ErrantTransactionReverter.runWithRetry(
+      return FenceRetry.runWithRetry(
           () -> openAdminSession(server),
           copy -> {
             try (ServerSession donorSession = openAdminSession(donor)) {

@@ -3,7 +3,6 @@ package dev.mpp.node.admin;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.MySqlGtidSet;
 import dev.mpp.core.model.XaCompletion;
-import dev.mpp.node.admin.ErrantTransactionReverter.AdminSessionFactory;
 import dev.mpp.node.mysql.ErrantGtidSet;
 import dev.mpp.node.mysql.binlog.BinlogReader;
 import dev.mpp.node.mysql.binlog.BinlogReader.Transaction;

@@ -2,9 +2,9 @@ package dev.mpp.cli.mysql;
 
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.core.model.ServerAddress;
+import dev.mpp.node.admin.AdminSessionFactory;
 import dev.mpp.node.admin.Divergence;
 import dev.mpp.node.admin.ErrantTransactionExport;
-import dev.mpp.node.admin.ErrantTransactionReverter;
 import dev.mpp.node.admin.OutsideTransactions;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.binlog.BinlogReader;
@@ -96,8 +96,7 @@ public final class ErrantCommand extends DirectSqlCommand {
     if (divergence.errant().isEmpty()) {
       return relayLog.isEmpty() ? 0 : CliFailure.REFUSED;
     }
-    Map<ServerAddress, ErrantTransactionReverter.AdminSessionFactory> others =
-        new LinkedHashMap<>();
+    Map<ServerAddress, AdminSessionFactory> others = new LinkedHashMap<>();
     for (ServerAddress other : server.otherServers()) {
       others.put(other, () -> open(other, server.mppCredentials()));
     }

@@ -4,7 +4,7 @@ import dev.mpp.cli.client.CliFailure;
 import dev.mpp.core.model.HoldPurpose;
 import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.node.admin.DivergedReplicaCheck;
-import dev.mpp.node.admin.ErrantTransactionReverter;
+import dev.mpp.node.admin.FenceRetry;
 import dev.mpp.node.admin.RepairServers;
 import dev.mpp.node.admin.Reseed;
 import dev.mpp.node.mysql.check.PreparationExecutor;
@@ -32,7 +32,7 @@ abstract class ReplicaCommand extends DirectSqlCommand {
   void afterCopy(Server server) throws IOException {
     if (server.rejoinLogin().isPresent()) {
       var _ =
-          ErrantTransactionReverter.runWithRetry(
+          FenceRetry.runWithRetry(
               () -> open(server.address(), administrator.credentialsFor(server, terminal())),
               session ->
                   new PreparationExecutor(

@@ -2,7 +2,7 @@ package dev.mpp.cli.mysql;
 
 import dev.mpp.cli.client.Cli;
 import dev.mpp.core.model.ServerAddress;
-import dev.mpp.node.admin.ErrantTransactionReverter;
+import dev.mpp.node.admin.AdminSessionFactory;
 import dev.mpp.node.admin.ReplicaSetup;
 import dev.mpp.node.config.SecretSource;
 import dev.mpp.node.mysql.account.ChannelCertificates;
@@ -78,8 +78,7 @@ final class ReplicationStarter {
   }
 
   /** Rejects a password with which the server could not replicate after its data was replaced. */
-  void verifyPassword(Server server, ErrantTransactionReverter.AdminSessionFactory active)
-      throws IOException {
+  void verifyPassword(Server server, AdminSessionFactory active) throws IOException {
     Credentials login =
         replicationUser.isEmpty()
             ? server.replicationAccount().map(ReplicationAccount::credentials).orElse(null)

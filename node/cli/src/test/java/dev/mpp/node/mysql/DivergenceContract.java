@@ -29,6 +29,7 @@ import dev.mpp.node.admin.Divergence;
 import dev.mpp.node.admin.ErrantTransactionCheck;
 import dev.mpp.node.admin.ErrantTransactionInspector;
 import dev.mpp.node.admin.ErrantTransactionReverter;
+import dev.mpp.node.admin.FenceRetry;
 import dev.mpp.node.admin.Rejoin;
 import dev.mpp.node.admin.RejoinOptions;
 import dev.mpp.node.admin.RepairRefusedException;
@@ -739,7 +740,7 @@ abstract class DivergenceContract extends RealServerPairTestBase {
   void retriesRevertStepWhenSessionIsKilled() throws Exception {
     AtomicInteger attempts = new AtomicInteger();
     String answer =
-        ErrantTransactionReverter.runWithRetry(
+        FenceRetry.runWithRetry(
             () -> ServerSession.open(first.address(), MANAGER, DEFAULT_TIMEOUT),
             session -> {
               if (attempts.incrementAndGet() == 1) {

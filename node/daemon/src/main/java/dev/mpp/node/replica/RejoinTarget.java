@@ -3,7 +3,7 @@ package dev.mpp.node.replica;
 import dev.mpp.core.event.AppendJournalBuilder;
 import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.model.ServerAddress;
-import dev.mpp.node.admin.ErrantTransactionReverter.AdminSessionFactory;
+import dev.mpp.node.admin.AdminSessionFactory;
 import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.loop.RunningNode;
 import dev.mpp.node.mysql.account.Credentials;

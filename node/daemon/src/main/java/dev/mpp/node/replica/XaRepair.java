@@ -10,7 +10,7 @@ import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.core.model.Transactions;
 import dev.mpp.core.model.XaCompletion;
 import dev.mpp.core.readiness.StandbyReadiness.ActiveServer;
-import dev.mpp.node.admin.ErrantTransactionReverter.AdminSessionFactory;
+import dev.mpp.node.admin.AdminSessionFactory;
 import dev.mpp.node.admin.XaCompleter;
 import dev.mpp.node.admin.XaCompletionFinder;
 import dev.mpp.node.config.ServiceConfig;

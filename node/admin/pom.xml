@@ -30,7 +30,7 @@
       <resource>
         <!-- SeedCommand recognizes the script by its content. -->
         <directory>../../deploy/dist</directory>
-        <targetPath>dev/mpp/node/admin</targetPath>
+        <targetPath>dev/mpp/node/admin/copy</targetPath>
         <includes>
           <include>mpp-seed-ssh</include>
         </includes>

@@ -3,7 +3,7 @@ package dev.mpp.node;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import dev.mpp.node.admin.ServerUninstaller;
+import dev.mpp.node.admin.server.ServerUninstaller;
 import dev.mpp.node.mysql.MariaDbProcess;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.server.MySqlServers;

@@ -7,7 +7,7 @@ import dev.mpp.access.AccessToken;
 import dev.mpp.access.TokenFile;
 import dev.mpp.certs.CertificateAuthority;
 import dev.mpp.node.FrozenDataDirectory;
-import dev.mpp.node.admin.FrozenArchive;
+import dev.mpp.node.admin.binlog.FrozenArchive;
 import dev.mpp.node.config.ConfigSchema;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.leasestore.FrozenPairState;

@@ -5,7 +5,7 @@ import dev.mpp.access.TokenFile;
 import dev.mpp.cli.init.OptionFileFragment;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.node.FrozenDataDirectory;
-import dev.mpp.node.admin.FrozenArchive;
+import dev.mpp.node.admin.binlog.FrozenArchive;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.read.ConfigFile;
 import dev.mpp.node.leasestore.FrozenPairState;

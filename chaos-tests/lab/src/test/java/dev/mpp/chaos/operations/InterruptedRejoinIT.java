@@ -67,7 +67,10 @@ class InterruptedRejoinIT {
     for (Victim victim : VICTIMS) {
       interruptRejoin(deployment, trial, victim, listRepairSteps(trial.active().flavor()));
       interruptRejoin(
-          deployment, trial, victim, List.of(method(ADMIN + "RevertedRowComparison", "run")));
+          deployment,
+          trial,
+          victim,
+          List.of(method(ADMIN + "revert.RevertedRowComparison", "run")));
     }
     trial.finish();
   }
@@ -83,11 +86,11 @@ class InterruptedRejoinIT {
         step("JOURNAL"),
         step("REPAIR"),
         // The rows are reverted, but not committed.
-        method(ADMIN + "RevertedRowCheck", "verifyTablesWithoutKey"),
+        method(ADMIN + "revert.RevertedRowCheck", "verifyTablesWithoutKey"),
         // The revert is committed, and the binary logs still exist.
         flavor.pick(
-            method(ADMIN + "GtidReservation", "skipSequenceNumbers"),
-            method(ADMIN + "ErrantTransactionReverter", "purgeBinlogs")),
+            method(ADMIN + "revert.GtidReservation", "skipSequenceNumbers"),
+            method(ADMIN + "revert.ErrantTransactionReverter", "purgeBinlogs")),
         // Only the GTID sets remain to be reconciled.
         method("dev.mpp.node.mysql.binlog.HarmlessErrantTransactions", "resolve"));
   }

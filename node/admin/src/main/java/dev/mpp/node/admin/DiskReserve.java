@@ -16,9 +16,9 @@ import java.util.Set;
  * Writes large files to a disk that is usually shared with the lease store, so it always leaves a
  * reserve free and syncs in small steps. Methods block.
  */
-final class DiskReserve {
+public final class DiskReserve {
   /** More unwritten data could delay the lease store's own syncs. */
-  static final int SYNC_INTERVAL_BYTES = 4 << 20;
+  public static final int SYNC_INTERVAL_BYTES = 4 << 20;
 
   private static final long MIN_RESERVE_BYTES = 512L << 20;
   private static final long MAX_RESERVE_BYTES = 10L << 30;
@@ -26,17 +26,17 @@ final class DiskReserve {
   private DiskReserve() {}
 
   /** Returns the bytes to leave free: a tenth of the disk, but at most half of a very small one. */
-  static long reserveBytes(long totalBytes) {
+  public static long reserveBytes(long totalBytes) {
     return Math.min(
         totalBytes / 2, Math.clamp(totalBytes / 10, MIN_RESERVE_BYTES, MAX_RESERVE_BYTES));
   }
 
-  static long megabytes(long bytes) {
+  public static long megabytes(long bytes) {
     return Math.ceilDiv(bytes, 1 << 20);
   }
 
   /** Throws unless the bytes fit into the directory without touching the reserve. */
-  static void requireRoom(Path directory, long bytes) throws IOException {
+  public static void requireRoom(Path directory, long bytes) throws IOException {
     FileStore disk = Files.getFileStore(directory);
     long reserve = reserveBytes(disk.getTotalSpace());
     long free = disk.getUsableSpace();
@@ -51,7 +51,7 @@ final class DiskReserve {
    * Creates a new file that only its owner can read. Writes fail when only the reserve is left. The
    * contents are on disk once the stream is closed.
    */
-  static OutputStream createFile(Path file) throws IOException {
+  public static OutputStream createFile(Path file) throws IOException {
     Path directory = file.toAbsolutePath().resolveSibling(".").normalize();
     FileChannel channel =
         FileChannel.open(

@@ -17,7 +17,7 @@ import java.util.concurrent.locks.LockSupport;
  * server therefore releases the lock within {@link #IDLE_TIMEOUT}. A fence can kill the session, so
  * callers {@link #renew} the lock before a change.
  */
-final class RejoinLock implements AutoCloseable {
+public final class RejoinLock implements AutoCloseable {
   private static final String NAME = "mpp_rejoin";
 
   /** Automatic rejoin takes this lock first, in the same session. */
@@ -55,7 +55,7 @@ final class RejoinLock implements AutoCloseable {
    *
    * @throws RepairRefusedException if another repair holds the lock
    */
-  static RejoinLock acquire(
+  public static RejoinLock acquire(
       AdminSessionFactory sessions, boolean isInteractive, ProgressReporter reporter)
       throws IOException {
     var lock = new RejoinLock(sessions, isInteractive, reporter);
@@ -64,7 +64,7 @@ final class RejoinLock implements AutoCloseable {
   }
 
   /** Takes the lock for the lifetime of a session, without waiting for automatic rejoin. */
-  static void acquireIn(ServerSession session) throws IOException {
+  public static void acquireIn(ServerSession session) throws IOException {
     if (!session.tryNamedLock(NAME, WAIT_SECONDS)) {
       throw refusal(session, session.query(c -> Rows.queryRow(c, HOLDER_QUERY)));
     }
@@ -115,7 +115,7 @@ final class RejoinLock implements AutoCloseable {
   }
 
   /** Returns whether an automatic rejoin ran first, during which the service may have changed. */
-  synchronized boolean hasWaited() {
+  public synchronized boolean hasWaited() {
     return hasWaited;
   }
 
@@ -124,7 +124,7 @@ final class RejoinLock implements AutoCloseable {
    *
    * @throws RepairRefusedException if another repair has taken the lock meanwhile
    */
-  synchronized void renew() throws IOException {
+  public synchronized void renew() throws IOException {
     if (!isClosed && !isHeld()) {
       session.close();
       session = openLockedSession(false);

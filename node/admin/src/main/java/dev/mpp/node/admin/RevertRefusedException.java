@@ -9,13 +9,13 @@ public final class RevertRefusedException extends IOException {
   private final RevertRefusal.Kind kind;
   private final String reason;
 
-  RevertRefusedException(RevertRefusal.Kind kind, String reason) {
+  public RevertRefusedException(RevertRefusal.Kind kind, String reason) {
     super("nothing was reverted, because " + reason);
     this.kind = kind;
     this.reason = reason;
   }
 
-  RevertRefusedException(RevertRefusal refusal) {
+  public RevertRefusedException(RevertRefusal refusal) {
     this(refusal.kind(), refusal.reason());
   }
 

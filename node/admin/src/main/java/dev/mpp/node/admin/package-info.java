@@ -1,6 +1,6 @@
 /**
- * Administrative operations on servers: handling errant transactions, reseeding, password rotation
- * and uninstalling.
+ * Procedures that an administrator runs on servers. This package holds the sessions, lock, disk
+ * reserve and refusals that its subpackages share.
  */
 @NullMarked
 package dev.mpp.node.admin;

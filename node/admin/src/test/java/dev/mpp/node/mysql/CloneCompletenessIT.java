@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.fail;
 
-import dev.mpp.node.admin.ServerReseeder;
-import dev.mpp.node.admin.ServerReseederBuilder;
+import dev.mpp.node.admin.copy.ServerReseeder;
+import dev.mpp.node.admin.copy.ServerReseederBuilder;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.check.ApplicationTable;
 import dev.mpp.node.mysql.check.EmptyTableComparison;

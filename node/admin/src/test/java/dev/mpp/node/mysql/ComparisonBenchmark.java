@@ -2,7 +2,7 @@ package dev.mpp.node.mysql;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.mpp.node.admin.TableSelection;
+import dev.mpp.node.admin.compare.TableSelection;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.node.admin.StandbyComparison.DifferingRow;
-import dev.mpp.node.admin.StandbyComparison.RowDifference;
-import dev.mpp.node.admin.TableResult;
-import dev.mpp.node.admin.TableSelection;
+import dev.mpp.node.admin.compare.StandbyComparison.DifferingRow;
+import dev.mpp.node.admin.compare.StandbyComparison.RowDifference;
+import dev.mpp.node.admin.compare.TableResult;
+import dev.mpp.node.admin.compare.TableSelection;
 import dev.mpp.node.mysql.ColumnSamples.Sample;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerProcess;

@@ -2,10 +2,10 @@ package dev.mpp.node.mysql;
 
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
-import dev.mpp.node.admin.StandbyComparison;
-import dev.mpp.node.admin.StandbyComparison.DifferingRow;
-import dev.mpp.node.admin.TableResult;
-import dev.mpp.node.admin.TableSelection;
+import dev.mpp.node.admin.compare.StandbyComparison;
+import dev.mpp.node.admin.compare.StandbyComparison.DifferingRow;
+import dev.mpp.node.admin.compare.TableResult;
+import dev.mpp.node.admin.compare.TableSelection;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Rows;

@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.node.admin.ServerReseeder;
-import dev.mpp.node.admin.ServerReseederBuilder;
+import dev.mpp.node.admin.copy.ServerReseeder;
+import dev.mpp.node.admin.copy.ServerReseederBuilder;
 import dev.mpp.node.mysql.check.IncompleteCopyMarker;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.ServerProcess;

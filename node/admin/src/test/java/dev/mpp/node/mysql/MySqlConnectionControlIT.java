@@ -14,7 +14,7 @@ import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.ServiceKind;
 import dev.mpp.core.pair.PeerProbeTarget.Response;
 import dev.mpp.core.reachability.CheckpointSpec;
-import dev.mpp.node.admin.ServerUninstaller;
+import dev.mpp.node.admin.server.ServerUninstaller;
 import dev.mpp.node.mysql.MySqlServer.PollResult;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.account.ServerOptions;

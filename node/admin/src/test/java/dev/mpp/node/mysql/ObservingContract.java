@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
-import dev.mpp.node.admin.ServerUninstaller;
+import dev.mpp.node.admin.server.ServerUninstaller;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.account.ServerOptions;
 import dev.mpp.node.mysql.check.ServerSession;

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.core.model.CommitPacing;
 import dev.mpp.core.model.CommitProbe;
 import dev.mpp.core.pacing.PacingRule;
-import dev.mpp.node.admin.ServerUninstaller;
+import dev.mpp.node.admin.server.ServerUninstaller;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.sql.SQLException;

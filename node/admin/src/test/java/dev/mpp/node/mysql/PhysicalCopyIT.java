@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.fail;
 
 import dev.mpp.TestProcesses;
-import dev.mpp.node.admin.PhysicalCopy;
+import dev.mpp.node.admin.copy.PhysicalCopy;
 import dev.mpp.node.mysql.check.IncompleteCopyMarker;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Rows;

@@ -19,7 +19,7 @@ import dev.mpp.core.model.SemiSyncAckMode;
 import dev.mpp.core.model.SemiSyncStatus;
 import dev.mpp.core.pool.PollResult;
 import dev.mpp.core.service.health.ServerWarnings;
-import dev.mpp.node.admin.ServerUninstaller;
+import dev.mpp.node.admin.server.ServerUninstaller;
 import dev.mpp.node.mysql.MySqlServer.CommandResult;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Rows;

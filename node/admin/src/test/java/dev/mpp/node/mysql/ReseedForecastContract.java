@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mpp.core.check.Finding;
-import dev.mpp.node.admin.CopyEstimate;
-import dev.mpp.node.admin.CopyMethod;
-import dev.mpp.node.admin.ReseedForecast;
+import dev.mpp.node.admin.copy.CopyEstimate;
+import dev.mpp.node.admin.copy.CopyMethod;
+import dev.mpp.node.admin.revert.ReseedForecast;
 import dev.mpp.node.mysql.check.ServerSession;
 import java.util.ArrayList;
 import java.util.List;

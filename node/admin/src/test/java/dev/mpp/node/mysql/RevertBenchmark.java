@@ -3,7 +3,7 @@ package dev.mpp.node.mysql;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.node.admin.RevertLimits;
+import dev.mpp.node.admin.revert.RevertLimits;
 import dev.mpp.node.mysql.sql.Rows;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryPoolMXBean;

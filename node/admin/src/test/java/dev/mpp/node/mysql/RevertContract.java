@@ -8,11 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.mpp.node.admin.RevertLimits;
 import dev.mpp.node.admin.RevertRefusal;
 import dev.mpp.node.admin.RevertRefusal.Kind;
-import dev.mpp.node.admin.RevertSafety;
-import dev.mpp.node.admin.TableName;
+import dev.mpp.node.admin.revert.RevertLimits;
+import dev.mpp.node.admin.revert.RevertSafety;
+import dev.mpp.node.admin.table.TableName;
 import dev.mpp.node.mysql.account.ConnectionSecurity;
 import dev.mpp.node.mysql.binlog.HarmlessErrantTransactions;
 import dev.mpp.node.mysql.check.ServerSession;

@@ -4,13 +4,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.node.admin.DivergedReplicaCheck;
-import dev.mpp.node.admin.ErrantTransactionCheck;
-import dev.mpp.node.admin.ErrantTransactionExport;
-import dev.mpp.node.admin.ErrantTransactionReverter;
-import dev.mpp.node.admin.RevertLimits;
 import dev.mpp.node.admin.RevertRefusal;
 import dev.mpp.node.admin.RevertRefusedException;
+import dev.mpp.node.admin.revert.ErrantTransactionExport;
+import dev.mpp.node.admin.revert.ErrantTransactionReverter;
+import dev.mpp.node.admin.revert.RevertLimits;
+import dev.mpp.node.admin.server.DivergedReplicaCheck;
+import dev.mpp.node.admin.server.ErrantTransactionCheck;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Rows;

@@ -1,7 +1,7 @@
 package dev.mpp.node.mysql;
 
 import dev.mpp.core.model.ServerAddress;
-import dev.mpp.node.admin.PoolMembership;
+import dev.mpp.node.admin.server.PoolMembership;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.io.IOException;

@@ -8,7 +8,7 @@ import dev.mpp.core.check.Finding;
 import dev.mpp.core.check.Severity;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceKind;
-import dev.mpp.node.admin.ReseedForecast;
+import dev.mpp.node.admin.revert.ReseedForecast;
 import dev.mpp.node.mysql.check.DiscoveredServer;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.check.UserAccounts;

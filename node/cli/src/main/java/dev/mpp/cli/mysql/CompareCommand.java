@@ -2,11 +2,11 @@ package dev.mpp.cli.mysql;
 
 import dev.mpp.cli.client.OutputOptions;
 import dev.mpp.core.model.ServerAddress;
-import dev.mpp.node.admin.DifferingRowsFile;
-import dev.mpp.node.admin.StandbyComparison;
-import dev.mpp.node.admin.StandbyComparison.DifferingRow;
-import dev.mpp.node.admin.TableResult;
-import dev.mpp.node.admin.TableSelection;
+import dev.mpp.node.admin.compare.DifferingRowsFile;
+import dev.mpp.node.admin.compare.StandbyComparison;
+import dev.mpp.node.admin.compare.StandbyComparison.DifferingRow;
+import dev.mpp.node.admin.compare.TableResult;
+import dev.mpp.node.admin.compare.TableSelection;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.wiring.ConfiguredServers;

@@ -5,7 +5,7 @@ import static java.util.stream.Collectors.joining;
 
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.core.model.ServerAddress;
-import dev.mpp.node.admin.ReseedOptions;
+import dev.mpp.node.admin.copy.ReseedOptions;
 import dev.mpp.node.wiring.ConfiguredServers.Server;
 import java.time.Duration;
 import java.util.List;

@@ -3,7 +3,7 @@ package dev.mpp.cli.mysql;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.terminal.FindingText;
 import dev.mpp.core.check.Finding;
-import dev.mpp.node.admin.PasswordRotation;
+import dev.mpp.node.admin.server.PasswordRotation;
 import dev.mpp.node.config.PasswordFile;
 import dev.mpp.node.config.Secret;
 import dev.mpp.node.config.SecretSource;

@@ -3,7 +3,7 @@ package dev.mpp.cli.mysql;
 import dev.mpp.cli.client.AuditOptions;
 import dev.mpp.cli.client.OperatorRequests;
 import dev.mpp.core.model.ServerAddress;
-import dev.mpp.node.admin.ServerUninstaller;
+import dev.mpp.node.admin.server.ServerUninstaller;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.wiring.ConfiguredServers;
 import dev.mpp.node.wiring.ConfiguredServers.InvalidSelectionException;

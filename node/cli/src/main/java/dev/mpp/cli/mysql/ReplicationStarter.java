@@ -3,7 +3,7 @@ package dev.mpp.cli.mysql;
 import dev.mpp.cli.client.Cli;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.node.admin.AdminSessionFactory;
-import dev.mpp.node.admin.ReplicaSetup;
+import dev.mpp.node.admin.server.ReplicaSetup;
 import dev.mpp.node.config.SecretSource;
 import dev.mpp.node.mysql.account.ChannelCertificates;
 import dev.mpp.node.mysql.account.Credentials;

@@ -10,7 +10,7 @@ import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.readiness.ServerProfile;
 import dev.mpp.core.readiness.ServerProfile.Kind;
 import dev.mpp.node.FreePorts;
-import dev.mpp.node.admin.ServerUninstaller;
+import dev.mpp.node.admin.server.ServerUninstaller;
 import dev.mpp.node.mysql.check.AdministratorRoles;
 import dev.mpp.node.mysql.check.ReadOnlyAdminGrants;
 import dev.mpp.node.mysql.check.ReadOnlyAdminGrants.Grantee;

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.cli.CliResult;
 import dev.mpp.core.model.GtidSet;
-import dev.mpp.node.admin.ExternalReplica;
+import dev.mpp.node.admin.server.ExternalReplica;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.nio.file.Files;

@@ -12,7 +12,7 @@ import dev.mpp.cli.CliRunner;
 import dev.mpp.cli.TestTerminals;
 import dev.mpp.cli.terminal.Terminal;
 import dev.mpp.core.model.ServerType;
-import dev.mpp.node.admin.ReplicaSetup;
+import dev.mpp.node.admin.server.ReplicaSetup;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.config.read.ConfigFile;

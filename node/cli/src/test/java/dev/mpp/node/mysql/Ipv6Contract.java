@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mpp.core.model.ServerAddress;
-import dev.mpp.node.admin.ServerReseeder;
-import dev.mpp.node.admin.ServerReseederBuilder;
+import dev.mpp.node.admin.copy.ServerReseeder;
+import dev.mpp.node.admin.copy.ServerReseederBuilder;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.account.KnownServersFile;
 import dev.mpp.node.mysql.account.ReplicationAccount;

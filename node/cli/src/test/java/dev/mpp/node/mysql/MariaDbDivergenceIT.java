@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.mpp.cli.CliResult;
-import dev.mpp.node.admin.ReplicaSetup;
+import dev.mpp.node.admin.server.ReplicaSetup;
 import dev.mpp.node.mysql.check.ServerSession;
 import java.nio.file.Files;
 import org.junit.jupiter.api.Test;

@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.XaCompletion;
-import dev.mpp.node.admin.XaCompleter;
-import dev.mpp.node.admin.XaCompleter.Result;
-import dev.mpp.node.admin.XaCompletionFinder;
+import dev.mpp.node.admin.server.XaCompleter;
+import dev.mpp.node.admin.server.XaCompleter.Result;
+import dev.mpp.node.admin.server.XaCompletionFinder;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerProcess;

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.cli.CliResult;
-import dev.mpp.node.admin.PasswordRotation;
+import dev.mpp.node.admin.server.PasswordRotation;
 import dev.mpp.node.config.PasswordFile;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.ServerProcess;

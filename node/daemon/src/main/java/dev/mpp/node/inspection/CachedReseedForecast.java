@@ -1,7 +1,7 @@
 package dev.mpp.node.inspection;
 
 import dev.mpp.core.model.ServerAddress;
-import dev.mpp.node.admin.ReseedForecast;
+import dev.mpp.node.admin.revert.ReseedForecast;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.check.ServerSession;
 import java.io.IOException;

@@ -7,7 +7,7 @@ import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.readiness.StandbyReadiness;
-import dev.mpp.node.admin.ExternalReplica;
+import dev.mpp.node.admin.server.ExternalReplica;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.loop.RunningNode;

@@ -1,10 +1,10 @@
 package dev.mpp.node.replica;
 
 import dev.mpp.core.model.LossReport;
-import dev.mpp.node.admin.Divergence;
-import dev.mpp.node.admin.RejoinSupervisor;
 import dev.mpp.node.admin.RepairRefusedException;
 import dev.mpp.node.admin.RepairRefusedException.Reason;
+import dev.mpp.node.admin.rejoin.Divergence;
+import dev.mpp.node.admin.rejoin.RejoinSupervisor;
 import java.util.Optional;
 
 /**

@@ -2,7 +2,7 @@ package dev.mpp.node.replica;
 
 import dev.mpp.core.model.RemoteRejoinUser;
 import dev.mpp.core.model.ServerAddress;
-import dev.mpp.node.admin.RepairServers;
+import dev.mpp.node.admin.server.RepairServers;
 import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.check.ServerSession;

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.text.PlainText;
-import dev.mpp.node.admin.PasswordRotation;
+import dev.mpp.node.admin.server.PasswordRotation;
 import dev.mpp.node.mysql.binlog.HarmlessErrantTransactions;
 import java.lang.management.ManagementFactory;
 import java.sql.SQLException;

@@ -1,0 +1,5 @@
+/** Inspects, exports and reverts errant transactions. */
+@NullMarked
+package dev.mpp.node.admin.revert;
+
+import org.jspecify.annotations.NullMarked;

@@ -225,7 +225,8 @@ record PeerWiring(
             tls,
             node::post);
     String name = localInstanceName(config, peerInstance);
-    group.setFeatureLevelListener(
+    group.connectFeatureGate(
+        gate::activeLevel,
         level ->
             level.ifPresentOrElse(
                 supported -> gate.onAnnounced(name, supported, FeatureLevel.V0_1.number()),

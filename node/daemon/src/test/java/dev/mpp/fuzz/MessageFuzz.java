@@ -8,6 +8,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.readiness.ServerProfile;
+import dev.mpp.node.wire.FeatureLevel;
 import dev.mpp.node.wire.InstanceHeartbeatCodec;
 import dev.mpp.node.wire.ViewCodec;
 
@@ -65,7 +66,7 @@ final class MessageFuzz {
   static void instanceHeartbeat(byte[] input) {
     try {
       var state = InstanceHeartbeatCodec.decode("d", input, 0, input.length);
-      byte[] reencoded = InstanceHeartbeatCodec.encode("d", state);
+      byte[] reencoded = InstanceHeartbeatCodec.encode("d", state, FeatureLevel.CURRENT::number);
       assertEquals(
           state.toString(),
           InstanceHeartbeatCodec.decode("d", reencoded, 0, reencoded.length).toString());

@@ -2,6 +2,7 @@ package dev.mpp.node.instance;
 
 import dev.mpp.core.event.InstanceHeartbeat;
 import dev.mpp.core.event.SiteEvent;
+import dev.mpp.node.wire.FeatureLevel;
 import dev.mpp.node.wire.InstanceHeartbeatCodec;
 import dev.mpp.tls.MutualTls;
 import java.io.ByteArrayInputStream;
@@ -13,6 +14,7 @@ import java.util.OptionalInt;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import java.util.function.IntSupplier;
 import org.jgroups.BytesMessage;
 import org.jgroups.JChannel;
 import org.jgroups.Message;
@@ -47,6 +49,7 @@ public final class InstanceGroup implements AutoCloseable {
   private volatile @Nullable JChannel channel;
   private volatile boolean closed;
   private volatile Consumer<OptionalInt> featureLevelListener = _ -> {};
+  private volatile IntSupplier activeFeatureLevel = FeatureLevel.V0_1::number;
   private boolean peerConnected;
 
   /**
@@ -64,10 +67,13 @@ public final class InstanceGroup implements AutoCloseable {
   }
 
   /**
-   * Sets the listener for the other instance's highest feature level, which is empty when that
-   * instance disconnects. The listener must not block.
+   * Connects the group to the feature gate. Neither argument may block.
+   *
+   * @param listener receives the other instance's highest feature level, which is empty when that
+   *     instance disconnects
    */
-  public void setFeatureLevelListener(Consumer<OptionalInt> listener) {
+  public void connectFeatureGate(IntSupplier activeLevel, Consumer<OptionalInt> listener) {
+    activeFeatureLevel = activeLevel;
     featureLevelListener = listener;
   }
 
@@ -119,7 +125,9 @@ public final class InstanceGroup implements AutoCloseable {
   private boolean send(JChannel current, InstanceHeartbeat heartbeat) {
     try {
       current.send(
-          new BytesMessage(null, InstanceHeartbeatCodec.encode(config.deployment(), heartbeat)));
+          new BytesMessage(
+              null,
+              InstanceHeartbeatCodec.encode(config.deployment(), heartbeat, activeFeatureLevel)));
       return true;
     } catch (Exception e) {
       LOG.debug("instance group: heartbeat not sent: {}", e.toString());

@@ -14,6 +14,7 @@ import dev.mpp.node.wire.DeliveryState;
 import dev.mpp.node.wire.FeatureLevel;
 import dev.mpp.node.wire.GrpcTransport;
 import dev.mpp.node.wire.PoolViewCache;
+import dev.mpp.node.wire.RiskPrefixes;
 import dev.mpp.node.wire.ViewCodec;
 import dev.mpp.proto.v1.ChangeHistory;
 import dev.mpp.proto.v1.ConfigurationReply;
@@ -59,6 +60,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
+import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import java.util.stream.Gatherers;
 import org.jspecify.annotations.Nullable;
@@ -677,7 +679,11 @@ public final class PeerExchange implements AutoCloseable {
       SiteView view = latestView.get();
       if (view != null && view != encodedView) {
         encodedView = view;
-        viewMessage = PeerMessage.newBuilder().setView(viewEncoder.encode(view)).build();
+        IntSupplier level = () -> config.announcement().get().activeFeatureLevel();
+        viewMessage =
+            PeerMessage.newBuilder()
+                .setView(RiskPrefixes.addIfNeeded(viewEncoder.encode(view), level))
+                .build();
       }
       return viewMessage;
     }

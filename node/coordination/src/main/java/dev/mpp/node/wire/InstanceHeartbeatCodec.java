@@ -7,6 +7,7 @@ import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.pool.PoolMessage;
 import dev.mpp.proto.v1.PoolMessageKind;
 import dev.mpp.proto.v1.ServerDetail;
+import java.util.function.IntSupplier;
 import java.util.stream.Collectors;
 
 /** Serializes the {@link InstanceHeartbeat} messages that the instances of a site exchange. */
@@ -14,20 +15,19 @@ public final class InstanceHeartbeatCodec {
   static final int FORMAT = 1;
 
   private static final WireEnum<PoolMessage.Kind, PoolMessageKind> MESSAGE_KIND =
-      new WireEnum<>(
-          PoolMessage.Kind.OTHER,
-          PoolMessageKind.POOL_MESSAGE_KIND_UNSPECIFIED,
-          ProtoEnums::encodePoolMessageKind);
+      new WireEnum<>(PoolMessage.Kind.OTHER, PoolMessageKind.POOL_MESSAGE_KIND_UNSPECIFIED);
 
   private InstanceHeartbeatCodec() {}
 
-  public static byte[] encode(String deployment, InstanceHeartbeat heartbeat) {
+  /** Encodes a heartbeat in the form that the active feature level allows. */
+  public static byte[] encode(
+      String deployment, InstanceHeartbeat heartbeat, IntSupplier activeLevel) {
     var builder =
         dev.mpp.proto.v1.InstanceHeartbeat.newBuilder()
             .setFormat(FORMAT)
             .setSupportedFeatureLevel(FeatureLevel.CURRENT.number())
             .setDeployment(deployment)
-            .setView(ViewCodec.encode(heartbeat.view()))
+            .setView(RiskPrefixes.addIfNeeded(ViewCodec.encode(heartbeat.view()), activeLevel))
             .setTerm(heartbeat.term())
             .setActing(heartbeat.acting())
             .setReady(heartbeat.ready())

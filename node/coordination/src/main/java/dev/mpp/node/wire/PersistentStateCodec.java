@@ -26,7 +26,7 @@ public final class PersistentStateCodec {
   public static byte[] encode(PersistentServerState state) {
     ServerStateRecord.Builder stored =
         ServerStateRecord.newBuilder()
-            .addAllRisks(ViewCodec.encodeRisks(state.risks()))
+            .addAllRisks(RiskPrefixes.add(ViewCodec.encodeRisks(state.risks())))
             .setHarmlessGtids(state.harmlessGtids())
             .setPositionDurable(state.positionDurable())
             .setPositionWallMillis(state.positionWallMillis())

@@ -9,10 +9,16 @@ import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.TrafficHold;
 import dev.mpp.core.model.TrafficView;
 import dev.mpp.core.model.WriterReport;
+import dev.mpp.core.model.WriterState;
 import dev.mpp.proto.v1.AddressState;
 
 /** Converts the holds and the reports in a {@link TrafficView} to and from protobuf. */
 final class TrafficCodec {
+  private static final WireEnum<WriterState, dev.mpp.proto.v1.WriterState> WRITER_STATE =
+      new WireEnum<>(WriterState.UNKNOWN, dev.mpp.proto.v1.WriterState.WRITER_STATE_UNSPECIFIED);
+  private static final WireEnum<AddressObservation.State, AddressState> ADDRESS_STATE =
+      new WireEnum<>(AddressObservation.State.INCONCLUSIVE, AddressState.ADDRESS_STATE_UNSPECIFIED);
+
   private TrafficCodec() {}
 
   static void encode(TrafficView traffic, dev.mpp.proto.v1.SiteView.Builder view) {
@@ -38,7 +44,7 @@ final class TrafficCodec {
           .setService(report.service().name())
           .setEpoch(report.epoch())
           .setServer(report.server().toString())
-          .setState(ProtoEnums.WRITER_STATE.encode(report.state()))
+          .setState(WRITER_STATE.encode(report.state()))
           .setSequence(report.sequence());
     }
     for (AddressReport report : traffic.addresses()) {
@@ -51,13 +57,7 @@ final class TrafficCodec {
     return dev.mpp.proto.v1.AddressObservation.newBuilder()
         .setSite(observation.site().name())
         .setHost(observation.host())
-        .setState(
-            switch (observation.state()) {
-              case WORKING -> AddressState.ADDRESS_STATE_WORKING;
-              case SUSPECT -> AddressState.ADDRESS_STATE_SUSPECT;
-              case FAILING -> AddressState.ADDRESS_STATE_FAILING;
-              case INCONCLUSIVE -> AddressState.ADDRESS_STATE_INCONCLUSIVE;
-            })
+        .setState(ADDRESS_STATE.encode(observation.state()))
         .setEpoch(observation.epoch())
         .setDetail(observation.detail())
         .setOnlyWritesFail(observation.onlyWritesFail())
@@ -78,7 +78,7 @@ final class TrafficCodec {
         new ServiceName(report.getService()),
         report.getEpoch(),
         ServerAddress.parse(report.getServer()),
-        ProtoEnums.WRITER_STATE.decode(report.getState()),
+        WRITER_STATE.decode(report.getState()),
         report.getSequence());
   }
 
@@ -111,13 +111,7 @@ final class TrafficCodec {
     return new AddressObservation(
         new SiteId(observation.getSite()),
         observation.getHost(),
-        switch (observation.getState()) {
-          case ADDRESS_STATE_WORKING -> AddressObservation.State.WORKING;
-          case ADDRESS_STATE_SUSPECT -> AddressObservation.State.SUSPECT;
-          case ADDRESS_STATE_FAILING -> AddressObservation.State.FAILING;
-          case ADDRESS_STATE_INCONCLUSIVE, ADDRESS_STATE_UNSPECIFIED, UNRECOGNIZED ->
-              AddressObservation.State.INCONCLUSIVE;
-        },
+        ADDRESS_STATE.decode(observation.getState()),
         observation.getEpoch(),
         observation.getDetail(),
         observation.getOnlyWritesFail(),

@@ -1,6 +1,7 @@
 package dev.mpp.node.wire;
 
 import dev.mpp.core.check.CheckId;
+import dev.mpp.core.check.CheckResult;
 import dev.mpp.core.check.Finding;
 import dev.mpp.core.check.Severity;
 import dev.mpp.core.model.AckWaits;
@@ -15,6 +16,7 @@ import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.DeadManStatus;
 import dev.mpp.core.model.ErrantInspection;
 import dev.mpp.core.model.FailoverPhase;
+import dev.mpp.core.model.FailsafeState;
 import dev.mpp.core.model.FailsafeStatus;
 import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.GtidGap;
@@ -85,119 +87,64 @@ import java.util.function.Function;
  */
 public final class ViewCodec {
   static final WireEnum<HealthLevel, dev.mpp.proto.v1.HealthLevel> HEALTH =
-      new WireEnum<>(
-          HealthLevel.FAIL,
-          dev.mpp.proto.v1.HealthLevel.HEALTH_LEVEL_UNSPECIFIED,
-          ProtoEnums::encodeHealthLevel);
+      new WireEnum<>(HealthLevel.FAIL, dev.mpp.proto.v1.HealthLevel.HEALTH_LEVEL_UNSPECIFIED);
   private static final WireEnum<ApplyBacklog.State, ApplyBacklogState> BACKLOG_STATE =
       new WireEnum<>(
-          ApplyBacklog.State.UNREPORTED,
-          ApplyBacklogState.APPLY_BACKLOG_STATE_UNSPECIFIED,
-          ProtoEnums::encodeBacklogState);
+          ApplyBacklog.State.UNREPORTED, ApplyBacklogState.APPLY_BACKLOG_STATE_UNSPECIFIED);
   private static final WireEnum<ServerState, dev.mpp.proto.v1.ServerState> STATE =
-      new WireEnum<>(
-          ServerState.UNKNOWN,
-          dev.mpp.proto.v1.ServerState.SERVER_STATE_UNSPECIFIED,
-          ProtoEnums::encodeServerState);
+      new WireEnum<>(ServerState.UNKNOWN, dev.mpp.proto.v1.ServerState.SERVER_STATE_UNSPECIFIED);
   private static final WireEnum<ServerType, dev.mpp.proto.v1.ServerType> TYPE =
-      new WireEnum<>(
-          ServerType.SECONDARY,
-          dev.mpp.proto.v1.ServerType.SERVER_TYPE_UNSPECIFIED,
-          ProtoEnums::encodeServerType);
+      new WireEnum<>(ServerType.SECONDARY, dev.mpp.proto.v1.ServerType.SERVER_TYPE_UNSPECIFIED);
   private static final WireEnum<Severity, dev.mpp.proto.v1.Severity> SEVERITY =
-      new WireEnum<>(
-          Severity.NOTICE,
-          dev.mpp.proto.v1.Severity.SEVERITY_UNSPECIFIED,
-          ProtoEnums::encodeSeverity);
+      new WireEnum<>(Severity.NOTICE, dev.mpp.proto.v1.Severity.SEVERITY_UNSPECIFIED);
   private static final WireEnum<Reach, dev.mpp.proto.v1.Reach> REACH =
-      new WireEnum<>(Reach.NONE, dev.mpp.proto.v1.Reach.REACH_UNSPECIFIED, ProtoEnums::encodeReach);
+      new WireEnum<>(Reach.NONE, dev.mpp.proto.v1.Reach.REACH_UNSPECIFIED);
   private static final WireEnum<CheckpointClass, dev.mpp.proto.v1.CheckpointClass> CLASS =
       new WireEnum<>(
-          CheckpointClass.INTERNAL,
-          dev.mpp.proto.v1.CheckpointClass.CHECKPOINT_CLASS_UNSPECIFIED,
-          ProtoEnums::encodeCheckpointClass);
+          CheckpointClass.INTERNAL, dev.mpp.proto.v1.CheckpointClass.CHECKPOINT_CLASS_UNSPECIFIED);
   private static final WireEnum<PromotionBlocker.Kind, PromotionBlockerKind> BLOCKER_KIND =
       new WireEnum<>(
-          PromotionBlocker.Kind.OTHER,
-          PromotionBlockerKind.PROMOTION_BLOCKER_KIND_UNSPECIFIED,
-          ProtoEnums::encodeBlockerKind);
+          PromotionBlocker.Kind.OTHER, PromotionBlockerKind.PROMOTION_BLOCKER_KIND_UNSPECIFIED);
   private static final WireEnum<NetworkAlert.Kind, NetworkAlertKind> ALERT =
-      new WireEnum<>(
-          NetworkAlert.Kind.OTHER,
-          NetworkAlertKind.NETWORK_ALERT_KIND_UNSPECIFIED,
-          ProtoEnums::encodeAlertKind);
+      new WireEnum<>(NetworkAlert.Kind.OTHER, NetworkAlertKind.NETWORK_ALERT_KIND_UNSPECIFIED);
 
   private static final WireEnum<HealthCause.Kind, dev.mpp.proto.v1.HealthCause> CAUSE =
-      new WireEnum<>(
-          HealthCause.Kind.OTHER,
-          dev.mpp.proto.v1.HealthCause.HEALTH_CAUSE_UNSPECIFIED,
-          ProtoEnums::encodeHealthCause);
+      new WireEnum<>(HealthCause.Kind.OTHER, dev.mpp.proto.v1.HealthCause.HEALTH_CAUSE_UNSPECIFIED);
   private static final WireEnum<CommitProbe.Outcome, CommitOutcome> COMMITS =
-      new WireEnum<>(
-          CommitProbe.Outcome.UNKNOWN,
-          CommitOutcome.COMMIT_OUTCOME_UNSPECIFIED,
-          ProtoEnums::encodeCommitOutcome);
+      new WireEnum<>(CommitProbe.Outcome.UNKNOWN, CommitOutcome.COMMIT_OUTCOME_UNSPECIFIED);
   private static final WireEnum<CommitDelay, dev.mpp.proto.v1.CommitDelay> COMMIT_DELAYS =
-      new WireEnum<>(
-          CommitDelay.UNKNOWN,
-          dev.mpp.proto.v1.CommitDelay.COMMIT_DELAY_UNSPECIFIED,
-          ProtoEnums::encodeCommitDelay);
+      new WireEnum<>(CommitDelay.UNKNOWN, dev.mpp.proto.v1.CommitDelay.COMMIT_DELAY_UNSPECIFIED);
 
   private static final WireEnum<LossReport.Verdict, LossVerdict> LOSS =
-      new WireEnum<>(
-          LossReport.Verdict.UNKNOWN,
-          LossVerdict.LOSS_VERDICT_UNSPECIFIED,
-          ProtoEnums::encodeLossVerdict);
+      new WireEnum<>(LossReport.Verdict.UNKNOWN, LossVerdict.LOSS_VERDICT_UNSPECIFIED);
 
   private static final WireEnum<ErrantInspection.Finding, InspectionFinding> INSPECTION =
       new WireEnum<>(
-          ErrantInspection.Finding.UNREADABLE,
-          InspectionFinding.INSPECTION_FINDING_UNSPECIFIED,
-          ProtoEnums::encodeInspectionFinding);
+          ErrantInspection.Finding.UNREADABLE, InspectionFinding.INSPECTION_FINDING_UNSPECIFIED);
 
   private static final WireEnum<CommitAudit.Protection, CommitProtection> PROTECTION =
-      new WireEnum<>(
-          CommitAudit.Protection.BROKEN,
-          CommitProtection.COMMIT_PROTECTION_UNSPECIFIED,
-          ProtoEnums::encodeProtection);
+      new WireEnum<>(CommitAudit.Protection.BROKEN, CommitProtection.COMMIT_PROTECTION_UNSPECIFIED);
 
   private static final WireEnum<LossEvidence.Basis, ReplacementBasis> BASIS =
       new WireEnum<>(
-          LossEvidence.Basis.NOT_IN_SYNC,
-          ReplacementBasis.REPLACEMENT_BASIS_UNSPECIFIED,
-          ProtoEnums::encodeReplacementBasis);
+          LossEvidence.Basis.NOT_IN_SYNC, ReplacementBasis.REPLACEMENT_BASIS_UNSPECIFIED);
   private static final WireEnum<HoldPurpose, dev.mpp.proto.v1.HoldPurpose> HOLD_PURPOSE =
-      new WireEnum<>(
-          HoldPurpose.ADD,
-          dev.mpp.proto.v1.HoldPurpose.HOLD_PURPOSE_UNSPECIFIED,
-          ProtoEnums::encodeHoldPurpose);
+      new WireEnum<>(HoldPurpose.ADD, dev.mpp.proto.v1.HoldPurpose.HOLD_PURPOSE_UNSPECIFIED);
   private static final WireEnum<ReplicationStatus.ErrorKind, ReplicationErrorKind>
       REPLICATION_ERROR =
           new WireEnum<>(
               ReplicationStatus.ErrorKind.OTHER,
-              ReplicationErrorKind.REPLICATION_ERROR_KIND_UNSPECIFIED,
-              ProtoEnums::encodeReplicationErrorKind);
-
-  /**
-   * The wire names of the risks that are never stored. The format of {@code mpp.db} fixes the
-   * values of {@link ConsistencyRiskKind}, so these risks are sent without a kind, and with their
-   * name before the cause.
-   */
-  private static final Map<ConsistencyRisk, String> RISK_PREFIXES =
-      Map.of(
-          ConsistencyRisk.UNVERIFIED_REVERT, "unverified-revert: ",
-          ConsistencyRisk.REVERT_MISMATCH, "revert-mismatch: ");
+              ReplicationErrorKind.REPLICATION_ERROR_KIND_UNSPECIFIED);
 
   private static final WireEnum<ConsistencyRisk, ConsistencyRiskKind> RISK =
-      new WireEnum<>(
-          ConsistencyRisk.OTHER,
-          ConsistencyRiskKind.CONSISTENCY_RISK_KIND_UNSPECIFIED,
-          ProtoEnums::encodeConsistencyRiskKind);
+      new WireEnum<>(ConsistencyRisk.OTHER, ConsistencyRiskKind.CONSISTENCY_RISK_KIND_UNSPECIFIED);
   private static final WireEnum<BinlogProblem.Kind, BinlogProblemKind> BINLOG_PROBLEM =
+      new WireEnum<>(BinlogProblem.Kind.OTHER, BinlogProblemKind.BINLOG_PROBLEM_KIND_UNSPECIFIED);
+  private static final WireEnum<FailsafeState, dev.mpp.proto.v1.FailsafeState> FAILSAFE_STATE =
+      new WireEnum<>(FailsafeState.NONE, dev.mpp.proto.v1.FailsafeState.FAILSAFE_STATE_UNSPECIFIED);
+  private static final WireEnum<CheckResult, dev.mpp.proto.v1.CheckResult> CHECK_RESULT =
       new WireEnum<>(
-          BinlogProblem.Kind.OTHER,
-          BinlogProblemKind.BINLOG_PROBLEM_KIND_UNSPECIFIED,
-          ProtoEnums::encodeBinlogProblemKind);
+          CheckResult.NOT_CHECKED, dev.mpp.proto.v1.CheckResult.CHECK_RESULT_UNSPECIFIED);
 
   private ViewCodec() {}
 
@@ -375,7 +322,7 @@ public final class ViewCodec {
     pool.losses().reverts().forEach(revert -> builder.addReverts(encode(revert)));
     pool.losses().xaCompletions().forEach(item -> builder.addXaCompletions(encode(item)));
     pool.stoppedReplicas().forEach(replica -> builder.addStoppedReplicas(replica.toString()));
-    builder.setFailsafe(ProtoEnums.FAILSAFE_STATE.encode(pool.failsafe()));
+    builder.setFailsafe(FAILSAFE_STATE.encode(pool.failsafe()));
     SiteView.SemiSyncAssignment assignment = pool.assignment().orElse(null);
     if (assignment != null) {
       builder
@@ -419,7 +366,7 @@ public final class ViewCodec {
         FailoverPhase.of(pool.getFailoverPhase()),
         pool.hasCluster() ? Optional.of(ClusterCodec.decode(pool.getCluster())) : Optional.empty(),
         pool.getStoppedReplicasList().stream().map(ServerAddress::parse).toList(),
-        ProtoEnums.FAILSAFE_STATE.decode(pool.getFailsafe()));
+        FAILSAFE_STATE.decode(pool.getFailsafe()));
   }
 
   static dev.mpp.proto.v1.CommitAudit encode(CommitAudit audit) {
@@ -810,7 +757,7 @@ public final class ViewCodec {
             risk ->
                 dev.mpp.proto.v1.ConsistencyRisk.newBuilder()
                     .setKind(RISK.encode(risk.getKey()))
-                    .setCause(RISK_PREFIXES.getOrDefault(risk.getKey(), "") + risk.getValue())
+                    .setCause(risk.getValue())
                     .build())
         .toList();
   }
@@ -818,21 +765,14 @@ public final class ViewCodec {
   /** Returns a mutable map in which all unknown risks are {@link ConsistencyRisk#OTHER}. */
   static Map<ConsistencyRisk, String> decodeRisks(List<dev.mpp.proto.v1.ConsistencyRisk> encoded) {
     Map<ConsistencyRisk, String> risks = new TreeMap<>();
-    for (dev.mpp.proto.v1.ConsistencyRisk risk : encoded) {
-      ConsistencyRisk kind =
-          RISK.decodeIfKnown(risk.getKind()).orElseGet(() -> decodeRiskPrefix(risk.getCause()));
-      String cause = risk.getCause().substring(RISK_PREFIXES.getOrDefault(kind, "").length());
-      risks.merge(kind, StoredTextRedactor.redact(cause), (first, next) -> first + "; " + next);
+    for (dev.mpp.proto.v1.ConsistencyRisk received : encoded) {
+      dev.mpp.proto.v1.ConsistencyRisk risk = RiskPrefixes.remove(received);
+      risks.merge(
+          RISK.decode(risk.getKind()),
+          StoredTextRedactor.redact(risk.getCause()),
+          (first, next) -> first + "; " + next);
     }
     return risks;
-  }
-
-  private static ConsistencyRisk decodeRiskPrefix(String cause) {
-    return RISK_PREFIXES.entrySet().stream()
-        .filter(prefix -> cause.startsWith(prefix.getValue()))
-        .map(Map.Entry::getKey)
-        .findFirst()
-        .orElse(ConsistencyRisk.OTHER);
   }
 
   private static dev.mpp.proto.v1.BinlogProblem encode(BinlogProblem problem) {
@@ -954,7 +894,7 @@ public final class ViewCodec {
   public static dev.mpp.proto.v1.Finding encode(Finding finding) {
     return dev.mpp.proto.v1.Finding.newBuilder()
         .setCheck(finding.check().name())
-        .setResult(ProtoEnums.encodeCheckResult(finding.result()))
+        .setResult(CHECK_RESULT.encode(finding.result()))
         .setSeverity(SEVERITY.encode(finding.severity()))
         .setDescription(finding.description())
         .setRemedy(finding.remedy())
@@ -984,9 +924,7 @@ public final class ViewCodec {
    * @throws IllegalArgumentException if the level is unspecified or unknown
    */
   public static HealthLevel decodeKnown(dev.mpp.proto.v1.HealthLevel status) {
-    return HEALTH
-        .decodeIfKnown(status)
-        .orElseThrow(() -> new IllegalArgumentException("unknown health level"));
+    return HEALTH.decodeKnown(status, "health level");
   }
 
   /**
@@ -995,9 +933,7 @@ public final class ViewCodec {
    * @throws IllegalArgumentException if the state is unspecified or unknown
    */
   public static ServerState decodeKnown(dev.mpp.proto.v1.ServerState state) {
-    return STATE
-        .decodeIfKnown(state)
-        .orElseThrow(() -> new IllegalArgumentException("unknown server state"));
+    return STATE.decodeKnown(state, "server state");
   }
 
   public static dev.mpp.proto.v1.HoldPurpose encode(HoldPurpose purpose) {

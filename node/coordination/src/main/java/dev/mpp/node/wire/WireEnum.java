@@ -3,10 +3,14 @@ package dev.mpp.node.wire;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Function;
 
-/** Converts between a domain enum and its protobuf counterpart. Immutable. */
-final class WireEnum<O extends Enum<O>, W extends Enum<W>> {
+/**
+ * Converts between a domain enum and its protobuf counterpart. Immutable.
+ *
+ * <p>Constants are paired by name: {@code FAIL} with {@code HEALTH_LEVEL_FAIL}, or with {@code
+ * FAIL} in a nested protobuf enum. Only the fallback may lack a protobuf value.
+ */
+public final class WireEnum<O extends Enum<O>, W extends Enum<W>> {
   private final O fallback;
   private final W unspecified;
   private final Map<O, W> encoded = new HashMap<>();
@@ -15,23 +19,30 @@ final class WireEnum<O extends Enum<O>, W extends Enum<W>> {
   /**
    * @param fallback the result of decoding an unspecified or unknown protobuf value
    * @param unspecified the protobuf enum's zero value
-   * @param encoder maps each domain constant to its own protobuf value, or to {@code unspecified}
+   * @throws IllegalArgumentException if a constant of either enum has no partner
    */
-  WireEnum(O fallback, W unspecified, Function<O, W> encoder) {
+  public WireEnum(O fallback, W unspecified) {
     this.fallback = fallback;
     this.unspecified = unspecified;
-
-    for (O constant : fallback.getDeclaringClass().getEnumConstants()) {
-      W wire = encoder.apply(constant);
-      if (!wire.equals(unspecified)) {
+    String prefix = unspecified.name().replace("UNSPECIFIED", "");
+    for (W wire : unspecified.getDeclaringClass().getEnumConstants()) {
+      if (wire != unspecified && !wire.name().equals("UNRECOGNIZED")) {
+        String name = wire.name().substring(wire.name().startsWith(prefix) ? prefix.length() : 0);
+        O constant = Enum.valueOf(fallback.getDeclaringClass(), name);
         encoded.put(constant, wire);
         decoded.put(wire, constant);
+      }
+    }
+    for (O constant : fallback.getDeclaringClass().getEnumConstants()) {
+      if (constant != fallback && !encoded.containsKey(constant)) {
+        throw new IllegalArgumentException(
+            unspecified.getDeclaringClass().getName() + " has no value for " + constant);
       }
     }
   }
 
   /** Returns the matching protobuf constant, or the unspecified value if there is none. */
-  W encode(O constant) {
+  public W encode(O constant) {
     return encoded.getOrDefault(constant, unspecified);
   }
 
@@ -46,5 +57,15 @@ final class WireEnum<O extends Enum<O>, W extends Enum<W>> {
 
   Optional<O> decodeIfKnown(W wire) {
     return Optional.ofNullable(decoded.get(wire));
+  }
+
+  /**
+   * Decodes a value without the fallback.
+   *
+   * @param noun names the enum in the exception
+   * @throws IllegalArgumentException if the value is unspecified or unknown
+   */
+  public O decodeKnown(W wire, String noun) {
+    return decodeIfKnown(wire).orElseThrow(() -> new IllegalArgumentException("unknown " + noun));
   }
 }

@@ -4,6 +4,7 @@ import static dev.mpp.TextAssertions.assertThrowsWithMessage;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import dev.mpp.node.wire.FeatureLevel;
 import dev.mpp.node.wire.InstanceHeartbeatCodec;
 import java.io.IOException;
 import java.net.Socket;
@@ -67,7 +68,9 @@ class InstanceGroupIT {
 
   @Test
   void codecRoundTripsAndRejectsForeignDeployment() {
-    byte[] bytes = InstanceHeartbeatCodec.encode("test", InstancePairFixture.heartbeat("a", 4));
+    byte[] bytes =
+        InstanceHeartbeatCodec.encode(
+            "test", InstancePairFixture.heartbeat("a", 4), FeatureLevel.CURRENT::number);
     assertEquals(
         InstancePairFixture.heartbeat("a", 4),
         InstanceHeartbeatCodec.decode("test", bytes, 0, bytes.length));
@@ -79,7 +82,9 @@ class InstanceGroupIT {
 
   @Test
   void codecRejectsHeartbeatOfReleaseThatSkipsMinorVersion() {
-    byte[] bytes = InstanceHeartbeatCodec.encode("test", InstancePairFixture.heartbeat("a", 4));
+    byte[] bytes =
+        InstanceHeartbeatCodec.encode(
+            "test", InstancePairFixture.heartbeat("a", 4), FeatureLevel.CURRENT::number);
     var outdated =
         InstanceHeartbeatCodec.parse("test", bytes, 0, bytes.length).toBuilder()
             .clearSupportedFeatureLevel()

@@ -56,7 +56,8 @@ final class CodecCompletenessTest {
         InstanceHeartbeat.class,
         randomViews(),
         heartbeat -> {
-          byte[] bytes = InstanceHeartbeatCodec.encode("shop", heartbeat);
+          byte[] bytes =
+              InstanceHeartbeatCodec.encode("shop", heartbeat, FeatureLevel.CURRENT::number);
           return InstanceHeartbeatCodec.decode("shop", bytes, 0, bytes.length);
         });
   }

@@ -4,6 +4,7 @@ import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.text.PlainText;
+import dev.mpp.node.wire.WireEnum;
 import dev.mpp.proto.v1.ChangeHistory.Command;
 import dev.mpp.proto.v1.ChangeHistory.Key;
 import dev.mpp.proto.v1.ChangeHistory.Location;
@@ -25,6 +26,11 @@ import java.util.stream.Stream;
 
 /** Converts a {@link ChangeHistory} to and from its protobuf message. Stateless. */
 final class ChangeHistoryCodec {
+  private static final WireEnum<Outage.Precision, Precision> PRECISION =
+      new WireEnum<>(Outage.Precision.UPPER_BOUND, Precision.PRECISION_UNSPECIFIED);
+  private static final WireEnum<ChangeHistory.Topic, Topic> TOPIC =
+      new WireEnum<>(ChangeHistory.Topic.PAUSE, Topic.TOPIC_UNSPECIFIED);
+
   private ChangeHistoryCodec() {}
 
   static dev.mpp.proto.v1.ChangeHistory encode(ChangeHistory history) {
@@ -102,13 +108,7 @@ final class ChangeHistoryCodec {
             .setFrom(encode(change.from()))
             .setTo(encode(change.to()))
             .setCause(change.cause())
-            .setPrecision(
-                switch (change.precision()) {
-                  case MEASURED -> Precision.MEASURED;
-                  case UPPER_BOUND -> Precision.UPPER_BOUND;
-                  case LOWER_BOUND -> Precision.LOWER_BOUND;
-                  case SINCE_ISOLATION -> Precision.SINCE_ISOLATION;
-                })
+            .setPrecision(PRECISION.encode(change.precision()))
             .setObservingSite(change.observingSite().name())
             .setWallMillis(change.wallMillis());
     change.requestedBy().ifPresent(message::setRequestedBy);
@@ -117,13 +117,7 @@ final class ChangeHistoryCodec {
   }
 
   private static Key encode(ChangeHistory.Key key) {
-    Topic topic =
-        switch (key.topic()) {
-          case PAUSE -> Topic.PAUSE;
-          case PREFERRED_SITE -> Topic.PREFERRED_SITE;
-          case SITE_RESTRICTION -> Topic.SITE_RESTRICTION;
-        };
-    return Key.newBuilder().setTopic(topic).setSubject(key.subject()).build();
+    return Key.newBuilder().setTopic(TOPIC.encode(key.topic())).setSubject(key.subject()).build();
   }
 
   private static Value encode(ChangeHistory.Value value) {
@@ -168,15 +162,6 @@ final class ChangeHistoryCodec {
   }
 
   private static ChangeHistory.RoleChange decodeRoleChange(RoleChange change) {
-    Outage.Precision precision =
-        switch (change.getPrecision()) {
-          case MEASURED -> Outage.Precision.MEASURED;
-          case UPPER_BOUND -> Outage.Precision.UPPER_BOUND;
-          case LOWER_BOUND -> Outage.Precision.LOWER_BOUND;
-          case SINCE_ISOLATION -> Outage.Precision.SINCE_ISOLATION;
-          case PRECISION_UNSPECIFIED, UNRECOGNIZED ->
-              throw new IllegalArgumentException("unknown precision");
-        };
     return new ChangeHistory.RoleChange(
         new ServiceName(change.getService()),
         decode(change.getFrom()),
@@ -184,7 +169,7 @@ final class ChangeHistoryCodec {
         PlainText.sanitizeLine(change.getCause()),
         Optional.of(PlainText.sanitizeLine(change.getRequestedBy()))
             .filter(_ -> change.hasRequestedBy()),
-        precision,
+        PRECISION.decodeKnown(change.getPrecision(), "precision"),
         new SiteId(change.getObservingSite()),
         change.hasDurationNanos()
             ? OptionalLong.of(change.getDurationNanos())
@@ -193,15 +178,7 @@ final class ChangeHistoryCodec {
   }
 
   private static ChangeHistory.Key decode(Key key) {
-    ChangeHistory.Topic topic =
-        switch (key.getTopic()) {
-          case PAUSE -> ChangeHistory.Topic.PAUSE;
-          case PREFERRED_SITE -> ChangeHistory.Topic.PREFERRED_SITE;
-          case SITE_RESTRICTION -> ChangeHistory.Topic.SITE_RESTRICTION;
-          case TOPIC_UNSPECIFIED, UNRECOGNIZED ->
-              throw new IllegalArgumentException("unknown topic");
-        };
-    return new ChangeHistory.Key(topic, key.getSubject());
+    return new ChangeHistory.Key(TOPIC.decodeKnown(key.getTopic(), "topic"), key.getSubject());
   }
 
   private static ChangeHistory.Value decode(Value value) {

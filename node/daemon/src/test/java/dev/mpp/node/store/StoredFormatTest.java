@@ -48,6 +48,8 @@ final class StoredFormatTest {
     SortedSet<String> lines =
         describe(ServerStateRecord.getDescriptor().getFile().getMessageTypes());
     lines.addAll(describe(List.of(ClusterHistory.getDescriptor())));
+    // RiskPrefixesTest proves that these values are stored as prefixes.
+    lines.removeIf(line -> line.matches(".*_RISK_KIND_(UNVERIFIED_REVERT|REVERT_MISMATCH) = .*"));
     try (SqliteDatabase database = SqliteDatabase.openDurable(dir.resolve(NodeStore.FILE_NAME))) {
       database.verifyAndInitialize();
       lines.addAll(

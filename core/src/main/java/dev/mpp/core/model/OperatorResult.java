@@ -16,6 +16,14 @@ public sealed interface OperatorResult {
   record Started(String message) implements OperatorResult {}
 
   /**
+   * The change is proposed to the lease store, and is complete when it is committed.
+   *
+   * @param proposal for the journal, which is written before the commit
+   * @param confirmation for the operator, who receives it only after the commit
+   */
+  record Proposed(String proposal, String confirmation) implements OperatorResult {}
+
+  /**
    * The operation avoids split brain only by a fact that MPP cannot verify, and that the operator
    * confirms.
    *
@@ -67,6 +75,7 @@ public sealed interface OperatorResult {
     return switch (this) {
       case Done done -> done.message();
       case Started started -> started.message();
+      case Proposed proposed -> proposed.proposal();
       case Assumption assumption -> "this causes split brain unless " + assumption.fact();
       case Refused refused ->
           refused.remedy().isEmpty()

@@ -56,7 +56,7 @@ final class LeaseStoreRequestHandler {
               command,
               command.service(),
               command.paused() ? "pause" : "resume",
-              lease -> pause(command, lease, step),
+              lease -> pause(command, lease, dryRun, step),
               step);
       case SiteEvent.OperatorSwitchover command ->
           handleForService(
@@ -147,7 +147,7 @@ final class LeaseStoreRequestHandler {
    * Proposes pausing or resuming the service, and returns the reply without waiting for the commit.
    */
   private static OperatorResult pause(
-      SiteEvent.OperatorPause command, LeaseClock lease, StepContext step) {
+      SiteEvent.OperatorPause command, LeaseClock lease, boolean dryRun, StepContext step) {
     Optional<LeaseEntry.Paused> current = lease.entry().paused();
     if (command.paused() && current.isPresent()) {
       return OperatorResult.done(
@@ -163,11 +163,22 @@ final class LeaseStoreRequestHandler {
                 command.paused(),
                 command.requestedBy(),
                 command.reason()));
-    return command.paused()
-        ? OperatorResult.started("pausing " + command.service())
-        : current.isPresent()
-            ? OperatorResult.started("resuming " + command.service())
-            : OperatorResult.done(command.service() + " is not paused");
+    ServiceName name = command.service();
+    if (command.paused()) {
+      return dryRun
+          ? OperatorResult.started(
+              name + " will not fail over until it is resumed, even if its ACTIVE server fails")
+          : new OperatorResult.Proposed("pausing " + name, name + " is paused");
+    }
+    if (current.isEmpty()) {
+      return OperatorResult.done(name + " is not paused");
+    }
+    return dryRun
+        ? OperatorResult.started(
+            name
+                + " resumes automatic failover, and fails over immediately if its ACTIVE"
+                + " server has failed")
+        : new OperatorResult.Proposed("resuming " + name, name + " is resumed");
   }
 
   private OperatorResult startSwitchover(
@@ -267,18 +278,20 @@ final class LeaseStoreRequestHandler {
     if (command.site().filter(site -> !isMember(site)).isPresent()) {
       return OperatorResult.refused("unknown site " + command.site().get());
     }
-    if (!lease.entry().settings().preferredSite().equals(command.site())) {
-      step.propose(
-          origin ->
-              new LeaseCommand.SetPreferredSite(
-                  origin,
-                  command.service(),
-                  command.site(),
-                  command.requestedBy(),
-                  command.reason()));
+    String message =
+        command.service() + " prefers " + command.site().map(SiteId::name).orElse("no site");
+    if (lease.entry().settings().preferredSite().equals(command.site())) {
+      return OperatorResult.done(message);
     }
-    return OperatorResult.done(
-        command.service() + " prefers " + command.site().map(SiteId::name).orElse("no site"));
+    step.propose(
+        origin ->
+            new LeaseCommand.SetPreferredSite(
+                origin,
+                command.service(),
+                command.site(),
+                command.requestedBy(),
+                command.reason()));
+    return OperatorResult.started(message);
   }
 
   private OperatorResult setSiteMaintenance(

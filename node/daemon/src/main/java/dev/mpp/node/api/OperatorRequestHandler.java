@@ -153,6 +153,8 @@ final class OperatorRequestHandler {
     return switch (result) {
       case OperatorResult.Done a -> b.setOutcome(Outcome.DONE).setText(a.message()).build();
       case OperatorResult.Started a -> b.setOutcome(Outcome.STARTED).setText(a.message()).build();
+      case OperatorResult.Proposed a ->
+          b.setOutcome(Outcome.DONE).setText(a.confirmation()).build();
       case OperatorResult.Assumption a ->
           b.setOutcome(Outcome.STARTED).setText(a.describe()).setAssumption(a.fact()).build();
       case OperatorResult.Refused a ->

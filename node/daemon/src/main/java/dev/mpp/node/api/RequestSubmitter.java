@@ -61,26 +61,24 @@ final class RequestSubmitter {
    * @param isApplied tests whether a snapshot shows the change
    */
   List<OperatorResult> submitAndAwaitCommit(SiteEvent event, Predicate<NodeSnapshot> isApplied) {
-    return request.dryRun() ? submit(event) : propose(() -> submit(event), isApplied).get();
+    return request.dryRun() ? submit(event) : propose(event, isApplied).get();
   }
 
   /**
    * Submits an event without waiting for the commit, so that several proposals can run
-   * concurrently.
+   * concurrently. The commit is awaited if a result says that the change is proposed or has
+   * started.
    *
-   * @param submission calls {@link #submit}. The commit is awaited if a result says that the change
-   *     has started
    * @param isApplied tests whether a snapshot shows the change
    * @return a supplier that blocks until the change is applied; it must be called to end the
    *     subscription
    */
-  Supplier<List<OperatorResult>> propose(
-      Supplier<List<OperatorResult>> submission, Predicate<NodeSnapshot> isApplied) {
+  Supplier<List<OperatorResult>> propose(SiteEvent event, Predicate<NodeSnapshot> isApplied) {
     CompletableFuture<Void> applied = new CompletableFuture<>();
     NodeControl.Watcher watcher = completeWhen(isApplied, applied);
     NodeControl.Subscription subscription = control.subscribe(watcher);
     try {
-      List<OperatorResult> results = submission.get();
+      List<OperatorResult> results = submit(event);
       watcher.onSnapshot(control.snapshot());
       return () -> awaitCommit(results, applied, subscription);
     } catch (RuntimeException e) {
@@ -137,7 +135,9 @@ final class RequestSubmitter {
       CompletableFuture<Void> applied,
       NodeControl.Subscription subscription) {
     try (subscription) {
-      if (results.stream().anyMatch(OperatorResult.Started.class::isInstance)) {
+      if (results.stream()
+          .anyMatch(
+              r -> r instanceof OperatorResult.Started || r instanceof OperatorResult.Proposed)) {
         applied.get(remainingNanos(), TimeUnit.NANOSECONDS);
       } else if (!OperatorResult.noneAccepted(results)
           && !request.snapshot().hasQuorum(request.startNanos())) {

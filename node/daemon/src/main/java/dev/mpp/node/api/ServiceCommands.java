@@ -62,29 +62,10 @@ final class ServiceCommands {
   private Supplier<List<OperatorResult>> proposePause(ServiceName service, boolean paused) {
     SiteEvent event =
         new SiteEvent.OperatorPause(service, paused, request.user(), request.reason());
-    if (!request.dryRun()) {
-      Supplier<List<OperatorResult>> awaitResult =
-          submitter.propose(
-              () -> submitter.submit(event),
-              next -> next.service(service).entry().paused().isPresent() == paused);
-      OperatorResult done = OperatorResult.done(service + (paused ? " is paused" : " is resumed"));
-      return () -> replaceStartedResults(awaitResult.get(), done);
-    }
-    String consequence =
-        paused
-            ? " will not fail over until it is resumed, even if its ACTIVE server fails"
-            : " resumes automatic failover, and fails over immediately if its ACTIVE"
-                + " server has failed";
-    return () ->
-        replaceStartedResults(
-            submitter.submit(event), OperatorResult.started(service + consequence));
-  }
-
-  private static List<OperatorResult> replaceStartedResults(
-      List<OperatorResult> results, OperatorResult replacement) {
-    return results.stream()
-        .map(a -> a instanceof OperatorResult.Started ? replacement : a)
-        .toList();
+    return request.dryRun()
+        ? () -> submitter.submit(event)
+        : submitter.propose(
+            event, next -> next.service(service).entry().paused().isPresent() == paused);
   }
 
   /** Sets the site that the service prefers, or removes the preference if no site is named. */
@@ -94,24 +75,9 @@ final class ServiceCommands {
         arguments.getSite().isEmpty()
             ? Optional.empty()
             : Optional.of(targets.resolveSite(arguments.getSite()));
-    Predicate<NodeSnapshot> isApplied =
-        next -> next.service(service).entry().settings().preferredSite().equals(site);
-    SiteEvent event = new SiteEvent.OperatorPrefer(service, site, request.user(), request.reason());
-    // The controller reports a changed preference as done although it is only proposed.
-    Supplier<List<OperatorResult>> submission =
-        () ->
-            isApplied.test(snapshot) ? submitter.submit(event) : asStarted(submitter.submit(event));
-    return request.dryRun() ? submission.get() : submitter.propose(submission, isApplied).get();
-  }
-
-  private static List<OperatorResult> asStarted(List<OperatorResult> results) {
-    return results.stream()
-        .map(
-            result ->
-                result instanceof OperatorResult.Done done
-                    ? OperatorResult.started(done.message())
-                    : result)
-        .toList();
+    return submitter.submitAndAwaitCommit(
+        new SiteEvent.OperatorPrefer(service, site, request.user(), request.reason()),
+        next -> next.service(service).entry().settings().preferredSite().equals(site));
   }
 
   List<OperatorResult> allowAsync(String service) {

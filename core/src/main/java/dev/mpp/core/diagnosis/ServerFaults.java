@@ -241,11 +241,7 @@ record ServerFaults(SiteId site, ServerView view, String displayName) {
                   remedy));
       case GTID_STRICT_MODE_OFF, RECOVERED_XA ->
           Optional.of(
-              needingLocalCommand(FaultCode.DATA_INCONSISTENT, integrity.causeOf(risk), remedy)
-                  .withCondition(
-                      new Condition(
-                          "may differ from the ACTIVE server",
-                          "may have differed from the ACTIVE server")));
+              needingLocalCommand(FaultCode.DATA_INCONSISTENT, integrity.causeOf(risk), remedy));
       case UNVERIFIED_REVERT ->
           Optional.of(
               needingLocalCommand(

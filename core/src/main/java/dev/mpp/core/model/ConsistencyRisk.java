@@ -11,10 +11,11 @@ import java.util.stream.Collectors;
  * <pre>
  * risk                  detected when                                  cleared by
  * --------------------  ---------------------------------------------  ---------------------------
- * FILTERING_CHANGES     a poll shows a filter or skipped transaction   a poll without it; becomes
+ * FILTERING_CHANGES     a poll shows a setting that omits changes      a poll without it; becomes
  *                                                                      SKIPPED_CHANGES
- * SKIPPED_CHANGES       an earlier poll showed that, of this server    declaration, or promotion
- *                       or of the replica it replicates from
+ * SKIPPED_CHANGES       an earlier poll showed that, a skip or a row   declaration, or promotion
+ *                       conflict, of this server or of the replica it
+ *                       replicates from
  * GTID_REUSE            the ACTIVE server has far fewer transactions   declaration, or promotion
  *                       than before, commits without logging, or is
  *                       promoted with out-of-order transactions or
@@ -45,8 +46,8 @@ public enum ConsistencyRisk {
       "does not apply every replicated transaction unchanged (%s), so its data may differ from the ACTIVE server's",
       "remove any setting that causes this, then reseed the server (mpp rejoin --reseed)"),
   SKIPPED_CHANGES(
-      "did not apply every replicated transaction unchanged (%s), so its data may differ from the ACTIVE server's",
-      "compare its tables with the ACTIVE server, restore the missing rows, then"
+      "may not have applied every replicated transaction unchanged (%s), so its data may differ from the ACTIVE server's",
+      "compare its tables with the ACTIVE server, restore any missing rows, then"
           + " run mpp recover %s --data-complete"),
   GTID_REUSE(
       "may have different data than the ACTIVE server under the same GTIDs: %s",
@@ -116,6 +117,14 @@ public enum ConsistencyRisk {
         && this != REPLICATION_DELAY
         && this != OTHER
         && !followsRevert();
+  }
+
+  /** Returns whether polls report the risk for as long as a setting of the server causes it. */
+  public boolean isCausedBySetting() {
+    return this == FILTERING_CHANGES
+        || this == FORCED_RECOVERY
+        || this == BINLOG_GAP
+        || this == GTID_STRICT_MODE_OFF;
   }
 
   /**

@@ -252,7 +252,8 @@ public enum FaultCode {
       ERROR,
       IMPAIRMENT,
       "replica-data",
-      is("missing rows"),
+      new Condition(
+          "may differ from the ACTIVE server", "may have differed from the ACTIVE server"),
       "revert the reported setting, if any, then run mpp rejoin HOST:PORT --reseed --admin"
           + " root; or, if you have verified that its tables match the ACTIVE server's, run mpp"
           + " recover HOST:PORT --data-complete"),

@@ -47,7 +47,7 @@ public record ReplicationIntegrity(
    * Creates the evidence from a single poll.
    *
    * @param filterCause why received transactions are omitted or applied differently: settings as
-   *     {@code name=value}, or what was skipped manually; empty if there is no cause
+   *     {@code name=value}; empty if there is no cause
    * @param delaySeconds the configured replication delay
    */
   public static ReplicationIntegrity ofPoll(

@@ -495,6 +495,12 @@ public final class ObservedService implements RunningService {
       return serverAtRisk.map(
           server -> OperatorResult.refused(ConsistencyRisk.remainingRiskNotice(server)));
     }
+    Optional<OperatorResult> refusal =
+        serverAtRisk.flatMap(
+            server -> persistentStates.checkDeclaration(localServer(server), event));
+    if (refusal.isPresent()) {
+      return refusal;
+    }
     if (serverAtRisk.isPresent() && !dryRun) {
       persistentStates.onOperatorRecover(
           localServer(serverAtRisk.get()), event.declaration(), step);

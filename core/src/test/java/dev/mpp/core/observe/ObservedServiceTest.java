@@ -215,6 +215,8 @@ final class ObservedServiceTest {
     ObserveModeFixture fixture = new ObserveModeFixture(true);
     fixture.replica.skippedRowsReason = "1 transaction was skipped";
     fixture.run(1_000);
+    fixture.replica.skippedRowsReason = "";
+    fixture.run(1_000);
     fixture.b.dispatch(
         new SiteEvent.OperatorRecover(
             SERVICE, Optional.of(REPLICA), false, DataDeclaration.COMPLETE, "ann", ""));

@@ -707,7 +707,7 @@ public class ServiceVerdictTest {
     var pool =
         snapshot.localView().pools().getFirst().withEligible(false).withBlockers(List.of(blocker));
     assertVerdict(
-        "DOWN mysql.eraser.com not writable: site2 is unreachable; site1's database is missing rows"
+        "DOWN mysql.eraser.com not writable: site2 is unreachable; site1's database may differ from the ACTIVE server"
             + " (why); only site2 has all the data -> keep the writes; or give them up"
             + " [no-active-site]",
         withLease(

@@ -81,6 +81,10 @@ final class ScenarioNodeControl implements NodeControl {
               || event instanceof SiteEvent.OperatorActivate;
       deployment.advance(monitorsSwitchover ? 0 : COMMIT_NANOS);
     }
+    if (event instanceof SiteEvent.DryRun(SiteEvent.OperatorRecover _)
+        && OperatorResult.noneAccepted(results)) {
+      deployment.advance(1_000_000_000L); // The API waits for the next poll.
+    }
     if (event instanceof SiteEvent.OperatorFailover && !OperatorResult.noneAccepted(results)) {
       awaitSuccessor();
     }

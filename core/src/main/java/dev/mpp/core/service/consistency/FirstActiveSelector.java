@@ -316,7 +316,7 @@ public final class FirstActiveSelector {
 
   private PromotionBlocker missingRowsBlocker(ServerObservation server) {
     return blocker(
-        ("%s did not apply every replicated transaction unchanged (%s), and no other server"
+        ("%s may not have applied every replicated transaction unchanged (%s), and no other server"
                 + " has every transaction")
             .formatted(server, server.requireFacts().integrity().missingRowCauses()),
         "let its former source catch up, or compare the tables and continue with"
@@ -356,7 +356,7 @@ public final class FirstActiveSelector {
       String causes = other.requireFacts().integrity().missingRowCauses();
       return causes.isEmpty()
           ? ""
-          : other + " did not apply every replicated transaction unchanged (" + causes + ")";
+          : other + " may not have applied every replicated transaction unchanged (" + causes + ")";
     }
     if (other.facts().isEmpty() || candidate.isEmpty()) {
       return "the GTID position of " + other + " is unknown";

@@ -278,11 +278,7 @@ public final class PollResultHandler {
         if (!localPool.isActive(server.address)
             && persistentStates.inheritMissingRows(source, server, sinceNanos)) {
           riskTracker.persistAndJournalRisks(server.address, step);
-          server.polls.replaceFacts(
-              persistentStates.mergeWithPoll(
-                  server.address,
-                  server.polls.requireFacts(),
-                  server.polls.requireFacts().isReadOnly()));
+          persistentStates.refreshFacts(server);
           directory.invalidateLocalObservations();
         }
       }

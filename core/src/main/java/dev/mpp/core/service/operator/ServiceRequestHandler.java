@@ -326,6 +326,12 @@ public final class ServiceRequestHandler {
                     OperatorResult.done(
                         "there is nothing to recover: %s is ACTIVE (--force fences it, and the role may move)"
                             .formatted(target)));
+    if (earlyResult.isEmpty()) {
+      earlyResult =
+          address
+              .map(localPool::localServerOrNull)
+              .flatMap(server -> persistentStates.checkDeclaration(server, command));
+    }
     if (address.flatMap(this::findCopyHold).isPresent()) {
       if (command.declaration() != DataDeclaration.RESEEDED) {
         earlyResult = refuseDuringCopy(address.get());

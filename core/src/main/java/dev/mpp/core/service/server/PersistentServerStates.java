@@ -4,12 +4,14 @@ import static java.util.stream.Collectors.joining;
 
 import dev.mpp.core.event.OverrideRegistry;
 import dev.mpp.core.event.SiteCommand;
+import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.DataDeclaration;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.LossEvidence;
+import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.PersistentServerState;
 import dev.mpp.core.model.ReplicationIntegrity;
 import dev.mpp.core.model.ServerAddress;
@@ -50,6 +52,9 @@ public final class PersistentServerStates {
    */
   private final Set<ServerAddress> serversWithPreparedXa = new HashSet<>();
 
+  /** The settings that caused a risk in each server's latest poll; empty text if none did. */
+  private final Map<ServerAddress, String> riskySettings = new HashMap<>();
+
   private long positionSavedAtNanos = LeaseClock.NEVER;
 
   public PersistentServerStates(ServiceName service) {
@@ -77,6 +82,16 @@ public final class PersistentServerStates {
    *     whether it is read-only
    */
   public ServerFacts mergeWithPoll(ServerAddress server, ServerFacts poll, boolean replica) {
+    riskySettings.put(
+        server,
+        poll.integrity().risks().entrySet().stream()
+            .filter(risk -> risk.getKey().isCausedBySetting())
+            .map(Map.Entry::getValue)
+            .collect(joining(", ")));
+    return merge(server, poll, replica);
+  }
+
+  private ServerFacts merge(ServerAddress server, ServerFacts poll, boolean replica) {
     ReplicationIntegrity polled = poll.integrity();
     PersistentServerState previous = get(server);
     if (polled.risks().isEmpty()
@@ -208,9 +223,7 @@ public final class PersistentServerStates {
         .polls
         .facts()
         .ifPresent(
-            facts ->
-                server.polls.replaceFacts(
-                    mergeWithPoll(server.address, facts, facts.isReadOnly())));
+            facts -> server.polls.replaceFacts(merge(server.address, facts, facts.isReadOnly())));
   }
 
   /**
@@ -227,6 +240,25 @@ public final class PersistentServerStates {
           server.address, ConsistencyRisk.SKIPPED_CHANGES, "inherited from its source " + source);
     }
     return received;
+  }
+
+  /** Refuses {@code --data-complete} if the next poll would bring the server's risk back. */
+  public Optional<OperatorResult> checkDeclaration(
+      LocalServerState server, SiteEvent.OperatorRecover request) {
+    String settings = riskySettings.getOrDefault(server.address, "");
+    if (request.declaration() != DataDeclaration.COMPLETE
+        || request.force()
+        || settings.isEmpty()
+        || server.polls.pollFailure() != null
+        || !hasClearableRisk(server.address)) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        OperatorResult.refused(
+            "the cause of the risk is still in effect on %s (%s)"
+                .formatted(server.address, settings),
+            "remove the cause, compare the tables, then run mpp recover %s --data-complete"
+                .formatted(server.address)));
   }
 
   /**

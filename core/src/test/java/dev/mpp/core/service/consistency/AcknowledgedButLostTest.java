@@ -18,6 +18,7 @@ import dev.mpp.core.event.SiteCommand.MarkRepaired;
 import dev.mpp.core.event.SiteCommand.PersistServerState;
 import dev.mpp.core.event.SiteCommand.PreparePromotion;
 import dev.mpp.core.event.SiteEvent;
+import dev.mpp.core.event.SiteEvent.OperatorRecover;
 import dev.mpp.core.event.SiteEvent.ServerStateRestored;
 import dev.mpp.core.fixture.ControllerFixture;
 import dev.mpp.core.fixture.FactsBuilder;
@@ -49,6 +50,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -286,7 +288,7 @@ final class AcknowledgedButLostTest extends ControllerFixture {
     assertFalse(claimsAfterPoll(inSyncReplica()), "its rows did not come back");
     assertContains(
         incompleteDataReason(),
-        "did not apply every replicated transaction unchanged (" + FILTER + ")");
+        "may not have applied every replicated transaction unchanged (" + FILTER + ")");
     recover(FIRST_SERVER, DataDeclaration.COMPLETE);
     assertTrue(claimsAfterPoll(inSyncReplica()), this::lastDecision);
   }
@@ -303,6 +305,23 @@ final class AcknowledgedButLostTest extends ControllerFixture {
     assertContains(incompleteDataReason(), FILTER);
   }
 
+  @ParameterizedTest
+  @EnumSource(
+      names = {"FILTERING_CHANGES", "FORCED_RECOVERY", "BINLOG_GAP", "GTID_STRICT_MODE_OFF"})
+  void refusesDeclarationUntilTheSettingIsRemoved(ConsistencyRisk risk) {
+    becomeStandby(inSyncReplica().withRisk(risk));
+    var declaration =
+        new OperatorRecover(
+            SERVICE, Optional.of(FIRST_SERVER), false, DataDeclaration.COMPLETE, "ann", "");
+    dispatch(declaration);
+    assertContains(commands.toString(), "the cause of the risk is still in effect");
+    poll(inSyncReplica());
+    assertTrue(hasConsistencyRisk());
+    dispatch(declaration);
+    poll(inSyncReplica());
+    assertFalse(hasConsistencyRisk());
+  }
+
   @Test
   void keepsMissingRowsRiskAcrossNodeRestart() {
     dispatch(new ServerStateRestored(SERVICE, FIRST_SERVER, MISSING_ROWS_STATE));
@@ -317,6 +336,7 @@ final class AcknowledgedButLostTest extends ControllerFixture {
     assertTrue(
         commands.contains(new PersistServerState(SERVICE, FIRST_SERVER, MISSING_ROWS_STATE)),
         commands::toString);
+    poll(inSyncReplica());
     recover(FIRST_SERVER, DataDeclaration.COMPLETE);
     assertTrue(
         commands.contains(

@@ -148,7 +148,7 @@ final class FirstActiveSelectorTest {
     ServerObservation filtered = site2Server(stopped().withReplicationFilter("a filter"));
     assertContains(
         FirstActiveSelector.describeRisks(List.of(filtered), TWO),
-        "did not apply every replicated transaction",
+        "may not have applied every replicated transaction",
         "a filter");
     assertEquals("unknown", DataAtRisk.forFirstActive("it may have more").summary());
     assertTrue(DataAtRisk.forFirstActive("").isLossless());
@@ -259,7 +259,7 @@ final class FirstActiveSelectorTest {
         site2Server(replica("0-1-10").withReplicationFilter("replicate_ignore_table=a.t"));
     assertEquals(List.of(ONE), select(site1Server(stopped("0-1-10")), filtered).promotable());
     String reason = assertRefused(select(site1Server(stopped("0-1-9")), filtered));
-    assertStartsWith(reason, TWO + " of site2 did not apply every replicated transaction");
+    assertStartsWith(reason, TWO + " of site2 may not have applied every replicated transaction");
   }
 
   @Test

@@ -262,7 +262,8 @@ abstract class DivergenceContract extends RealServerPairTestBase {
     control.snapshot = SnapshotFixtures.snapshot(List.of(atRisk), false);
     mpp.run(reseedArgs)
         .assertExit(1)
-        .assertErrContains("did not apply every replicated transaction unchanged (a filter)");
+        .assertErrContains(
+            "may not have applied every replicated transaction unchanged (a filter)");
     var unpolled =
         held.withOverride(Optional.empty()).withPollFailure(Optional.of(PollFailure.TLS));
     control.snapshot = SnapshotFixtures.snapshot(List.of(unpolled), false);

@@ -62,7 +62,33 @@ final class ServerCommands {
           OperatorResult.done(
               "the warning about external replica " + arguments.getServer() + " ends"));
     }
-    return submitter.submit(toRecoverEvent(arguments));
+    SiteEvent.OperatorRecover event = toRecoverEvent(arguments);
+    // The operator may just have removed a setting that the last poll shows. The poll in flight
+    // may still show it too.
+    for (int polls = 0; polls < 2 && arguments.getDataComplete(); polls++) {
+      Optional<Long> last = findLastPoll(control.snapshot(), event);
+      if (last.isEmpty() || !OperatorResult.noneAccepted(submitter.preview(event))) {
+        break;
+      }
+      var _ =
+          submitter.awaitValue(
+              next -> Optional.of(next).filter(n -> !findLastPoll(n, event).equals(last)),
+              submitter.remainingNanos());
+    }
+    return submitter.submit(event);
+  }
+
+  /** Returns the wall-clock time of the server's last poll, if that shows a consistency risk. */
+  private static Optional<Long> findLastPoll(
+      NodeSnapshot snapshot, SiteEvent.OperatorRecover event) {
+    return snapshot
+        .lastKnownServers(snapshot.localView().site(), event.service())
+        .filter(server -> event.server().equals(Optional.of(server.address())))
+        .filter(
+            server ->
+                server.facts().filter(facts -> !facts.integrity().risks().isEmpty()).isPresent())
+        .map(server -> server.lastWallMillis())
+        .findFirst();
   }
 
   /**
@@ -70,7 +96,7 @@ final class ServerCommands {
    * to a controller event for one local server or a whole pool. Throws if the request names
    * neither, or declares the data of a whole pool complete.
    */
-  private SiteEvent toRecoverEvent(OperatorRequest.Recover arguments) {
+  private SiteEvent.OperatorRecover toRecoverEvent(OperatorRequest.Recover arguments) {
     if (!arguments.getServer().isEmpty()) {
       TargetResolver.LocalServerTarget server =
           targets.resolveServer(arguments.getServer(), arguments.getPool());

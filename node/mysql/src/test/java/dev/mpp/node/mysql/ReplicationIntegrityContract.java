@@ -13,8 +13,14 @@ import dev.mpp.node.mysql.server.ObservedServer;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import dev.mpp.node.mysql.statements.ServerPoller;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -54,7 +60,11 @@ abstract class ReplicationIntegrityContract extends RealServerTestBase {
   }
 
   String pollRowLossReason() throws Exception {
-    return server.integrity().causeOf(ConsistencyRisk.FILTERING_CHANGES);
+    var integrity = server.integrity();
+    return Stream.of(ConsistencyRisk.SKIPPED_CHANGES, ConsistencyRisk.FILTERING_CHANGES)
+        .map(integrity::causeOf)
+        .filter(cause -> !cause.isEmpty())
+        .collect(Collectors.joining(", "));
   }
 
   void startReplicationAndWait() throws Exception {
@@ -157,6 +167,45 @@ abstract class ReplicationIntegrityContract extends RealServerTestBase {
     await("it stands there still", () -> pollRowLossReason().contains("1146"));
   }
 
+  /**
+   * MariaDB refuses the statement while replication runs. MySQL refuses to act on it with GTIDs.
+   */
+  @Test
+  void ignoresRefusedSkipButReportsTheNextOne() throws Exception {
+    replicateFirstRow();
+    awaitInfrequentPollData();
+    try {
+      replica.execute("SET GLOBAL sql_slave_skip_counter = 1");
+    } catch (SQLException refused) {
+      assertEquals(1198, refused.getErrorCode(), refused::toString);
+    }
+    source.execute("INSERT INTO a.t VALUES (100)");
+    await("it is applied", () -> replicaHasRow(100));
+    long startNanos = System.nanoTime();
+    List<String> reasons = new ArrayList<>();
+    await(
+        "the counters were read twice",
+        () ->
+            reasons.add(pollRowLossReason())
+                && System.nanoTime() - startNanos > 2 * ServerPoller.FULL_POLL_INTERVAL_NANOS);
+    assertEquals(Set.of(""), Set.copyOf(reasons));
+
+    assertReportsSkipBetweenPolls();
+  }
+
+  @Test
+  void forgetsSkipThatIsDeclaredRepairedWhileReplicationIsStopped() throws Exception {
+    replicateFirstRow();
+    assertEquals("", pollRowLossReason());
+    skipRowAndInsertNext(3);
+    await(
+        "a poll names it",
+        () -> !server.integrity().causeOf(ConsistencyRisk.SKIPPED_CHANGES).isEmpty());
+    replica.executeInDialect("STOP SLAVE");
+    server.assertSucceeds(new ServerCommand.MarkRepaired());
+    assertEquals("", pollRowLossReason());
+  }
+
   /** Production replicas are often writable. */
   @Test
   void observerReportsSkipsOnWritableReplica() throws Exception {
@@ -198,6 +247,10 @@ abstract class ReplicationIntegrityContract extends RealServerTestBase {
   void reportsTransactionSkippedBetweenPolls() throws Exception {
     replicateFirstRow();
     awaitInfrequentPollData();
+    assertReportsSkipBetweenPolls();
+  }
+
+  private void assertReportsSkipBetweenPolls() throws Exception {
     replica.executeLocally("INSERT INTO a.t VALUES (2)");
     source.execute("INSERT INTO a.t VALUES (2)");
     await(

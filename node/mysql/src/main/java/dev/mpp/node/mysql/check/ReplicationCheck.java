@@ -289,7 +289,8 @@ final class ReplicationCheck implements Check {
   private static Optional<String> findSkipEvidence(CheckContext context) throws SQLException {
     if (context.isMariaDb()) {
       return Rows.isOn(Rows.queryRow(context.connection(), SKIP_COUNTER_QUERY), "used")
-          ? Optional.of("sql_slave_skip_counter was set manually since the server started")
+          ? Optional.of(
+              "since the server started, sql_slave_skip_counter was set, or an attempt to set it was refused")
           : Optional.empty();
     }
     try {

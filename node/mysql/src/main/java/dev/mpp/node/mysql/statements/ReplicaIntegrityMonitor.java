@@ -247,10 +247,11 @@ public final class ReplicaIntegrityMonitor {
     boolean notStrict = applies && ioConnected && !Rows.isOn(variables, "gtid_strict_mode");
     return ReplicationIntegrity.ofPoll(
             relayLog,
-            describeMissingData(variables, status),
+            status.isEmpty() ? "" : describeLossySettings(variables, status),
             Rows.number(status, "SQL_Delay"),
             findBinlogProblem(variables),
             describeNonDurableSettings(variables))
+        .withRisk(ConsistencyRisk.SKIPPED_CHANGES, describeSkips(variables, status))
         .withRisk(ConsistencyRisk.GTID_STRICT_MODE_OFF, notStrict ? "gtid_strict_mode=OFF" : "")
         .withRisk(ConsistencyRisk.RECOVERED_XA, replica ? describeRecoveredXa(connection) : "")
         .withRisk(
@@ -298,25 +299,25 @@ public final class ReplicaIntegrityMonitor {
   }
 
   /**
-   * Lists the skips, conflicts and filters through which data may be missing; empty if none. Skips
-   * are not tracked on a writable managed server, which writes its own transactions.
+   * Lists the skips and conflicts through which data may be missing; empty if none. Skips are not
+   * tracked on a writable managed server, which writes its own transactions.
    */
-  private String describeMissingData(Map<String, String> variables, Map<String, String> status) {
+  private String describeSkips(Map<String, String> variables, Map<String, String> status) {
     ReplicationChannel channel = new ReplicationChannel(dialect.mariaDb(), status);
     if (repaired.getAndSet(false)) {
       ignoreErrorUntilNanos = System.nanoTime() + STALE_ERROR_GRACE_NANOS;
       preparedAtStart.clear();
       binlogFailure.dismiss();
+      skipped = "";
       // A stopped SQL thread may still be made to skip the transaction it stopped at.
       if (channel.isSqlThreadRunning()) {
         skipDetector.clearBaseline();
-        skipped = "";
       }
     }
     if (!replica && (!observed || status.isEmpty() || isCircularReplication(variables, status))) {
       skipReportCount++; // An old report must not reappear when the server is demoted.
       skipDetector.reset();
-      return status.isEmpty() ? "" : describeLossySettings(variables, status);
+      return "";
     }
     String newlySkipped = skipDetector.detectSkips(variables, status);
     if (!newlySkipped.isEmpty()) {
@@ -328,8 +329,7 @@ public final class ReplicaIntegrityMonitor {
     boolean stale = !channel.isIoThreadStarted() || System.nanoTime() - ignoreErrorUntilNanos < 0;
     return Stream.of(
             skipReportCount++ < SKIP_REPORT_POLLS ? skipped : "",
-            stale ? "" : describeConflict(Rows.number(status, "Last_SQL_Errno")),
-            describeLossySettings(variables, status))
+            stale ? "" : describeConflict(Rows.number(status, "Last_SQL_Errno")))
         .filter(reason -> !reason.isEmpty())
         .distinct()
         .collect(Collectors.joining(", "));

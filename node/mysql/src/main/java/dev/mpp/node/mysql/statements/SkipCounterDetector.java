@@ -8,11 +8,12 @@ import java.util.Map;
  * Detects the use of {@code sql_slave_skip_counter} on MariaDB, even if it happened entirely
  * between two polls (measured with 11.4). Not thread-safe.
  *
- * <p>The server remembers until its next restart that the variable was set, which reveals the first
- * use. Later uses are inferred from counters: a replica logs and counts what it applies ({@code
- * Binlog_commits}, and {@code Slave_DDL_Groups} for DDL), except statements that changed no rows.
- * If such statements occur, a discrepancy after a start of the SQL thread, which every skip
- * requires, proves nothing.
+ * <p>The server remembers until its next restart that a statement has tried to set the variable,
+ * even one that it refused because replication was running. That reveals the first use if the SQL
+ * thread was also started. Later uses are inferred from counters: a replica logs and counts what it
+ * applies ({@code Binlog_commits}, and {@code Slave_DDL_Groups} for DDL), except statements that
+ * changed no rows. If such statements occur, a discrepancy after a start of the SQL thread, which
+ * every skip requires, proves nothing.
  */
 final class SkipCounterDetector {
   /** Goes into the poll's first statement, so that the position is read before the counters. */
@@ -40,6 +41,11 @@ final class SkipCounterDetector {
 
   private boolean hasBaseline;
   private boolean counterWasSet;
+
+  /** Whether a statement has tried to set the variable, and no skip has been reported since. */
+  private boolean isSkipExpected;
+
+  private long previousStarts;
   private long ddlGroups;
   private long commits;
   private long starts;
@@ -56,6 +62,7 @@ final class SkipCounterDetector {
 
   void clearBaseline() {
     hasBaseline = false;
+    isSkipExpected = false;
     positionLead = NONE;
   }
 
@@ -68,16 +75,21 @@ final class SkipCounterDetector {
   String detectSkips(Map<String, String> variables, Map<String, String> status) {
     boolean previouslySet = counterWasSet;
     counterWasSet = Rows.isOn(variables, "skip_counter_set");
-    long skipped =
-        Rows.isOn(variables, "log_slave_updates")
-            ? countUnloggedTransactions(variables, status)
-            : 0;
+    boolean started = Rows.number(variables, "starts") != previousStarts;
+    previousStarts = Rows.number(variables, "starts");
+    boolean logsUpdates = Rows.isOn(variables, "log_slave_updates");
+    // The counters include a DDL statement that has failed, and so hide its skip.
+    boolean countersSuffice = logsUpdates && Rows.number(status, "Slave_DDL_Groups") == ddlGroups;
+    boolean reliable = consistentChecks >= CHECKS_UNTIL_RELIABLE;
+    long skipped = logsUpdates ? countUnloggedTransactions(variables, status) : 0;
     boolean firstUse = hasBaseline && counterWasSet && !previouslySet;
     hasBaseline = true;
-    if (firstUse) {
+    isSkipExpected |= firstUse;
+    if (isSkipExpected && (skipped > 0 || (started && (firstUse || !countersSuffice)))) {
+      isSkipExpected = false;
       return "sql_slave_skip_counter was set manually before " + Rows.text(variables, "applied");
     }
-    return counterWasSet && skipped > 0
+    return counterWasSet && reliable && skipped > 0
         ? SkippedTransactionDetector.OfMariaDb.describeSkip(
             skipped, Rows.text(variables, "applied"))
         : "";
@@ -85,7 +97,7 @@ final class SkipCounterDetector {
 
   /**
    * Returns how many transactions entered the position but not the binary log across a start of the
-   * SQL thread; 0 if the counters are not reliable.
+   * SQL thread.
    */
   private long countUnloggedTransactions(
       Map<String, String> variables, Map<String, String> status) {
@@ -112,12 +124,9 @@ final class SkipCounterDetector {
               : currentLead;
       starts = Rows.number(variables, "starts");
     }
-    boolean reliable = consistentChecks >= CHECKS_UNTIL_RELIABLE;
     consistentChecks =
         leadIncrease > 0 && !restarted ? 0 : Math.min(CHECKS_UNTIL_RELIABLE, consistentChecks + 1);
-    return reliable
-            && restarted
-            && leadIncrease < SkippedTransactionDetector.OfMariaDb.PROMOTION_JUMP_THRESHOLD
+    return restarted && leadIncrease < SkippedTransactionDetector.OfMariaDb.PROMOTION_JUMP_THRESHOLD
         ? leadIncrease
         : 0;
   }

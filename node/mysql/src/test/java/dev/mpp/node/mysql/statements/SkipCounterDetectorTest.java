@@ -55,9 +55,36 @@ class SkipCounterDetectorTest {
   void detectsFirstUseFromServerFlag() {
     poll();
     skipCounterSet = true;
-    apply(5);
+    starts++;
+    position++;
+    apply(4);
     assertEquals("sql_slave_skip_counter was set manually before 0-1-1005", poll());
     assertEquals("", poll());
+  }
+
+  @Test
+  void reportsFirstUseThatBusyCountersCannotRuleOut() {
+    poll();
+    skipCounterSet = true;
+    starts++;
+    commits += 3;
+    assertEquals("sql_slave_skip_counter was set manually before 0-1-1000", poll());
+  }
+
+  @Test
+  void ignoresRefusedStatementButDetectsTheSkipThatFollows() {
+    poll();
+    skipCounterSet = true;
+    apply(5);
+    assertEquals("", poll());
+    starts++;
+    commits += 3;
+    assertEquals("", poll(), "a backup stopped the applier of a busy replica");
+    position += 3;
+    assertEquals("", poll());
+    starts++;
+    position++;
+    assertEquals("sql_slave_skip_counter was set manually before 0-1-1009", poll());
   }
 
   @Test

@@ -14,6 +14,7 @@ import dev.mpp.view.snapshot.FailsafeCondition;
 import dev.mpp.view.snapshot.NodeSnapshot;
 import dev.mpp.view.snapshot.NodeSnapshot.Peer;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,6 +25,8 @@ import org.jspecify.annotations.Nullable;
 final class OutageDetector {
   private final OutageTimer timer = new OutageTimer();
   private final WriteLossEstimator losses = new WriteLossEstimator();
+  private final AckStallTracker stalls = new AckStallTracker();
+  private final AckProgressTracker acks = new AckProgressTracker();
   private final OutageCauseTracker causes;
 
   /** Where the service was last writable; null until the lease store names a site. */
@@ -110,6 +113,7 @@ final class OutageDetector {
           new ActiveLocation(entry.lastActiveSite().get(), entry.epoch(), Optional.empty());
       causes.skipFinishedSwitchover(entry);
     }
+    trackAcks(evidence, wallMillis);
     if (writableByHeartbeats
         || FailsafeCondition.of(evidence.snapshot(), evidence.service(), evidence.nowNanos())
             == FailsafeCondition.UNKNOWN) {
@@ -117,7 +121,18 @@ final class OutageDetector {
     }
     ActiveSite active = findActiveSite(evidence);
     boolean missed = missedUpdates && !active.site().equals(Optional.of(evidence.localSite()));
-    missedUpdates = pairDisconnected || (missedUpdates && active.changed());
+    // The new holder's lease may still look expired here, although that site has long been serving.
+    boolean roleHasMoved =
+        active.changed()
+            || entry
+                .lastActiveSite()
+                .filter(
+                    site -> lastLocation().filter(last -> !last.site().equals(site)).isPresent())
+                .isPresent();
+    if (missed && roleHasMoved) {
+      timer.forgetStart();
+    }
+    missedUpdates = pairDisconnected || (missedUpdates && roleHasMoved);
     trackLease(evidence, active);
     trackOutage(evidence, active);
     if (active.site().isEmpty()
@@ -140,11 +155,24 @@ final class OutageDetector {
     if (before == null || active.changed() || active.writer().isPresent()) {
       activeLocation = target;
     }
-    active
-        .writer()
-        .ifPresent(
-            writer -> trackWriter(evidence, target.site(), active.pool().orElseThrow(), writer));
-    return ended;
+    if (active.writer().isEmpty()) {
+      return ended;
+    }
+    OptionalLong stallNanos =
+        trackWriter(evidence, target.site(), active.pool().orElseThrow(), active.writer().get());
+    return stallNanos.isEmpty()
+        ? ended
+        : Optional.of(describeStall(evidence, target, stallNanos, wallMillis));
+  }
+
+  private void trackAcks(ServiceEvidence evidence, long wallMillis) {
+    OptionalLong afterMillis =
+        lastWriter().map(writer -> acks.update(evidence, writer)).orElse(OptionalLong.empty());
+    // During an outage, a replica may receive older transactions, or those of the promotion.
+    if (afterMillis.isPresent() && afterMillis.getAsLong() <= wallMillis && !outageObserved) {
+      timer.onStillWritable(
+          evidence.nowNanos() - (wallMillis - afterMillis.getAsLong()) * 1_000_000);
+    }
   }
 
   /**
@@ -183,7 +211,7 @@ final class OutageDetector {
     if (active.isUnreachable() && !active.changed() && !outageObserved) {
       // The ACTIVE site still reaches other sites. Use the previous renewal, because the latest
       // one may have been committed after the site died.
-      timer.onLeaseRenewed(renewedAtNanos);
+      timer.onStillWritable(renewedAtNanos);
     }
     leaseEndNanos = evidence.service().leaseEndNanos();
     renewedAtNanos = evidence.nowNanos();
@@ -237,6 +265,7 @@ final class OutageDetector {
     OutageTimer.Measurement measurement = timer.measure(to, cause, nowNanos);
     Optional<WriteLoss> loss = losses.conclude(evidence, from, to, cause.kind());
     timer.onOutageEnded(nowNanos);
+    stalls.forget();
     clearSignsOfOutage();
     return new Outage(
         evidence.name(),
@@ -254,14 +283,39 @@ final class OutageDetector {
         /* predatesProcess= */ false);
   }
 
-  private void trackWriter(
+  private static Outage describeStall(
+      ServiceEvidence evidence,
+      ActiveLocation writer,
+      OptionalLong durationNanos,
+      long wallMillis) {
+    return new Outage(
+        evidence.name(),
+        writer,
+        writer,
+        "commits waited for a semi-sync replica",
+        Optional.empty(),
+        Outage.Precision.LOWER_BOUND,
+        evidence.localSite(),
+        durationNanos,
+        Optional.of(new WriteLoss.None()),
+        evidence.nowNanos(),
+        wallMillis,
+        Outage.Source.OBSERVED,
+        /* predatesProcess= */ false);
+  }
+
+  /** Returns the duration of the stall of commits that has just ended, if any. */
+  private OptionalLong trackWriter(
       ServiceEvidence evidence, SiteId site, PoolView pool, ServerView writer) {
     NodeSnapshot snapshot = evidence.snapshot();
     long viewAtNanos =
         snapshot.peer(site).map(Peer::lastContactNanos).orElse(snapshot.takenAtNanos());
     timer.onWritable(pool, writer, viewAtNanos, evidence.nowNanos());
+    OptionalLong endedStallNanos = stalls.update(writer, viewAtNanos);
+    stalls.startNanos().ifPresent(timer::onCommitsBlockedSince);
     losses.onWritable(evidence);
     clearSignsOfOutage();
+    return endedStallNanos;
   }
 
   private void clearSignsOfOutage() {

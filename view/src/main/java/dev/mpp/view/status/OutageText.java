@@ -60,7 +60,7 @@ public final class OutageText {
   }
 
   /** Describes how long clients could not write, or returns empty if that is unknown. */
-  static Optional<String> describeDuration(Outage outage) {
+  public static Optional<String> describeDuration(Outage outage) {
     if (outage.durationNanos().isEmpty()) {
       return Optional.empty();
     }

@@ -69,11 +69,16 @@ final class OutageTimer {
     commitBlockedAtNanos = OptionalLong.empty();
   }
 
-  /** Counts a service that was known to be writable as writable until a renewal of its lease. */
-  void onLeaseRenewed(long renewedAtNanos) {
+  /** Counts a service that was known to be writable as writable until the given time. */
+  void onStillWritable(long untilNanos) {
     if (lastWritableAtNanos != Long.MIN_VALUE) {
-      lastWritableAtNanos = Math.max(lastWritableAtNanos, renewedAtNanos);
+      lastWritableAtNanos = Math.max(lastWritableAtNanos, untilNanos);
     }
+  }
+
+  void onCommitsBlockedSince(long sinceNanos) {
+    commitBlockedAtNanos =
+        OptionalLong.of(Math.min(sinceNanos, commitBlockedAtNanos.orElse(sinceNanos)));
   }
 
   /** Records the first signs of an outage on the server that was last writable. */

@@ -9,6 +9,8 @@ import dev.mpp.core.settings.SiteSettings;
 import dev.mpp.core.site.SiteController;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.wiring.ServiceWiring;
+import dev.mpp.view.status.Outage;
+import dev.mpp.view.status.OutageText;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -115,6 +117,24 @@ final class ScenarioDeployment implements SimDaemon, DecisionListener {
   /** Returns the periods since the last call in which no client really saw a commit succeed. */
   String takeWriteStalls() {
     return take(writeStalls.append(describeStall("now")));
+  }
+
+  /** Returns the outages in the history of each running node, to compare with the write stalls. */
+  String describeOutages() {
+    StringBuilder lines = new StringBuilder();
+    for (ScenarioNode node : nodes.stream().filter(ScenarioNode::isAnswering).toList()) {
+      for (Outage outage :
+          node.outageHistory().recentOutages().stream().flatMap(List::stream).toList()) {
+        String end = TIME.format(Instant.ofEpochMilli(outage.wallMillis()));
+        lines.append(
+            "%s, ended %s: %s\n"
+                .formatted(
+                    node.site.id,
+                    end,
+                    OutageText.describeDuration(outage).orElse("unknown duration")));
+      }
+    }
+    return take(lines);
   }
 
   void recordNotification(SiteId sender, String text) {

@@ -44,6 +44,7 @@ final class ScenarioSteps implements AutoCloseable {
           case "watch" -> screens.watchVerdict(nextNode(), nextDurationNanos());
           case "metrics" -> screens.scrapeMetrics(nextNode(), remainingWords());
           case "notifications" -> deployment.takeNotifications();
+          case "outages" -> deployment.describeOutages();
           case "write-stalls" -> deployment.takeWriteStalls();
           default -> {
             change(step);
@@ -75,6 +76,7 @@ final class ScenarioSteps implements AutoCloseable {
       case "power-off" -> powerOff(nextSite());
       case "power-on" -> powerOn(nextSite());
       case "kill-node" -> nextSite().kill(false);
+      case "freeze-node" -> nextSite().freeze();
       case "start-node" -> nextSite().boot(false, false);
       case "crash-server" -> world.faults.crash(nextServer());
       case "start-server" -> world.faults.boot(nextServer());

@@ -9,7 +9,7 @@ public record RevertRefusal(Kind kind, String reason) {
   public enum Kind {
     /** The binary log lacks some of the transactions. */
     MISSING_LOG,
-    /** The transactions or one of their events exceed a {@link RevertLimits limit}. */
+    /** The transactions or one of their events exceed a limit of {@code RevertLimits}. */
     TOO_LARGE,
     /** DDL, or a change that was logged as a statement. */
     STATEMENT,

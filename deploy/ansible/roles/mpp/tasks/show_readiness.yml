@@ -1,11 +1,13 @@
 ---
 # The nodes compare the servers every 10 s, so a finding may predate the playbook's last change. Status 4 means that a
-# failover would work, but there are findings.
+# failover would work, but there are findings or the topology cannot survive the loss of a site.
 - name: Run mpp ready until its findings are current
   mpp.cluster.command:
     cmd: mpp ready {{ mpp_service }}
   register: mpp_readiness
-  until: mpp_readiness.rc == 0 or mpp_readiness.attempts | default(1) > 3
+  until: >-
+    mpp_readiness.rc == 0 or ': READY' in mpp_readiness.stdout | default('')
+    or mpp_readiness.attempts | default(1) > 3
   retries: 5
   delay: 4
   changed_when: false

@@ -6,13 +6,9 @@ import dev.mpp.core.diagnosis.FailoverPlan.Outcome;
 import dev.mpp.core.diagnosis.FailoverPlan.PlanSettings;
 import dev.mpp.core.diagnosis.FailoverPlan.SiteForecast;
 import dev.mpp.core.diagnosis.FailoverPlan.Step;
-import dev.mpp.core.event.SuccessorRanking;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.SiteId;
-import dev.mpp.core.model.SiteView.PoolView;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -32,13 +28,13 @@ public final class FailoverPlanner {
   private final LossScenario scenario;
   private final PlanSettings settings;
   private final KnownState known;
-  private final ForecastBlockers blockers;
+  private final SuccessorForecast blockers;
 
   private FailoverPlanner(LossScenario scenario) {
     this.scenario = scenario;
     this.settings = scenario.settings();
     this.known = scenario.known();
-    this.blockers = new ForecastBlockers(scenario);
+    this.blockers = new SuccessorForecast(scenario);
   }
 
   /**
@@ -57,17 +53,12 @@ public final class FailoverPlanner {
     return new FailoverPlanner(new LossScenario(settings, known, lostSites)).createPlan(lostSites);
   }
 
-  /** Returns whether one of the candidates would have no blocker after the loss of a site. */
-  public static boolean canAnyTakeOver(
-      List<SiteId> candidates, PlanSettings settings, KnownState known, SiteId lostSite) {
-    var blockers = new ForecastBlockers(new LossScenario(settings, known, Set.of(lostSite)));
-    return candidates.stream().anyMatch(site -> blockers.find(site).isEmpty());
-  }
-
   private FailoverPlan createPlan(Set<SiteId> lostSites) {
     Optional<SiteId> nextActiveSite =
         scenario.hasQuorum()
-            ? scenario.survivingActiveSite().or(this::findSuccessor)
+            ? scenario
+                .survivingActiveSite()
+                .or(() -> blockers.listSuccessors().stream().findFirst())
             : Optional.empty();
     Outcome outcome = decideOutcome(nextActiveSite);
     List<Step> steps =
@@ -106,17 +97,6 @@ public final class FailoverPlanner {
     return nextActiveSite.isPresent() ? Outcome.FAILS_OVER : Outcome.NO_ELIGIBLE_SITE;
   }
 
-  private Optional<SiteId> findSuccessor() {
-    Map<SiteId, PoolView> eligible = new HashMap<>();
-    for (SiteId site : settings.dataSites()) {
-      if (!scenario.isLost(site) && blockers.find(site).isEmpty()) {
-        eligible.put(site, scenario.pool(site).orElseThrow());
-      }
-    }
-    return SuccessorRanking.forecastSites(eligible, known.entry(), settings.members()).stream()
-        .findFirst();
-  }
-
   private SiteForecast forecastSite(SiteId site, Optional<SiteId> nextActiveSite, Outcome outcome) {
     if (scenario.isLost(site)) {
       return new SiteForecast(site, FailoverRole.LOST, OptionalLong.empty(), List.of());
@@ -125,7 +105,7 @@ public final class FailoverPlanner {
     boolean hasPool = settings.dataSites().contains(site);
     boolean chosen = nextActiveSite.equals(Optional.of(site));
     List<PromotionBlocker> found =
-        reachable && (!hasPool || chosen) ? List.of() : blockers.find(site);
+        reachable && (!hasPool || chosen) ? List.of() : blockers.findBlockers(site);
     // The next ACTIVE site can assign this site's server as its semi-sync replica.
     boolean onlyNeedsAssignment =
         nextActiveSite.isPresent()

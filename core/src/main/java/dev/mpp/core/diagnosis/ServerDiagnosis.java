@@ -84,7 +84,11 @@ public final class ServerDiagnosis {
           .or(() -> view.facts().flatMap(this::diagnoseDespiteSuccessfulPoll));
     }
     return view.pollFailure()
-        .filter(failure -> isFailing() || failure == PollFailure.APPLIER_BUSY)
+        .filter(
+            failure ->
+                isFailing()
+                    || failure == PollFailure.APPLIER_BUSY
+                    || (view.state() == ServerState.ACTIVE && failure.indicatesServerDown()))
         .map(faults::ofPollFailure)
         .or(() -> view.facts().flatMap(this::diagnoseReportedCause))
         .or(this::diagnoseState)

@@ -9,6 +9,7 @@ import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.PromotionBlocker.Kind;
+import dev.mpp.core.model.PromotionPurpose;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
@@ -95,7 +96,9 @@ public final class SiteDiagnosis {
     hasServerFault |=
         pool.servers().stream()
             .anyMatch(view -> view.pollFailure().equals(Optional.of(PollFailure.APPLIER_BUSY)));
-    if (!isActiveSite && !pool.eligible() && !hasServerFault) {
+    if (!isActiveSite
+        && !pool.blockersFor(PromotionPurpose.FORECAST).isEmpty()
+        && !hasServerFault) {
       // In that case the site has no server that could join the in-sync set.
       boolean allServersFaulty =
           faults.stream().filter(fault -> fault.code() != FaultCode.NEEDS_ATTENTION).count()

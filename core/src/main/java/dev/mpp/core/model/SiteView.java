@@ -4,7 +4,6 @@ import dev.mpp.core.Buildable;
 import io.soabase.recordbuilder.core.RecordBuilder.Initializer;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * The state that a site publishes to its peers and to operators, on every change and as a
@@ -219,12 +218,9 @@ public record SiteView(
           .findFirst();
     }
 
-    /**
-     * Returns whether the site would take over if the ACTIVE server failed. A planned move requires
-     * {@link #eligible}.
-     */
-    public boolean isReadyInOutage() {
-      return eligible || findHeldDownSuccessor().isPresent();
+    /** Returns what rules the site out for the purpose, most important first; empty if nothing. */
+    public List<PromotionBlocker> blockersFor(PromotionPurpose purpose) {
+      return purpose.findBlockers(this);
     }
 
     public ApplyBacklog candidateBacklog() {
@@ -258,56 +254,10 @@ public record SiteView(
           .anyMatch(blocker -> blocker.kind() == PromotionBlocker.Kind.WRITES_SUSPENDED);
     }
 
-    /**
-     * Returns whether the site is ranked for a vacant lease. A site with a candidate but no quorum
-     * counts, because views still report the lost quorum just after it returns.
-     */
-    public boolean competesForLease() {
-      return eligible || (progress >= 0 && hasLostQuorum());
-    }
-
     /** Returns whether the site reports that none of its proposals are committed. */
     public boolean hasLostQuorum() {
       return blockers.stream()
           .anyMatch(blocker -> blocker.kind() == PromotionBlocker.Kind.NO_QUORUM);
-    }
-
-    /**
-     * Returns whether the site is eligible, or will be once its server is assigned as the semi-sync
-     * replica.
-     */
-    public boolean isReadyIfAssigned() {
-      List<PromotionBlocker.Kind> kinds =
-          blockers.stream()
-              .map(PromotionBlocker::kind)
-              .filter(kind -> kind != PromotionBlocker.Kind.LEASE_HELD)
-              .toList();
-      return eligible || kinds.equals(List.of(PromotionBlocker.Kind.NOT_SEMI_SYNC_REPLICA));
-    }
-
-    /**
-     * Returns whether the site is blocked only by the current lease or switchover and by not being
-     * in the in-sync set.
-     */
-    public boolean isReadyIfInSync() {
-      var ignoredKinds =
-          Set.of(
-              PromotionBlocker.Kind.LEASE_HELD,
-              PromotionBlocker.Kind.SWITCHOVER_IN_PROGRESS,
-              PromotionBlocker.Kind.NOT_IN_SYNC,
-              PromotionBlocker.Kind.RELAY_LOG_AT_RISK);
-      return blockers.stream().map(PromotionBlocker::kind).allMatch(ignoredKinds::contains);
-    }
-
-    /**
-     * Returns whether the pool is OK, the site has a quorum, and the configuration and overrides
-     * allow the server's promotion.
-     */
-    public boolean canPromote(ServerAddress server) {
-      return status == HealthLevel.OK
-          && !hasLostQuorum()
-          && servers.stream()
-              .anyMatch(view -> view.address().equals(server) && view.isPromotable());
     }
   }
 
@@ -328,6 +278,9 @@ public record SiteView(
    * @param backlog what the server must apply before it can be promoted
    * @param admitted whether a failed server waits only for its hold-down, and may meanwhile be the
    *     semi-sync replica and take over in an outage
+   * @param blockers what the site's promotion rule holds against this server. Present only where
+   *     the pool's blockers do not tell: for the other servers of the ACTIVE site, and for a server
+   *     that has just recovered. Always absent from MPP 0.2
    */
   @Buildable
   public record ServerView(
@@ -346,7 +299,8 @@ public record SiteView(
       HealthCause cause,
       ViewId afterView,
       @Initializer(source = ApplyBacklog.class, value = "UNREPORTED") ApplyBacklog backlog,
-      @Initializer(source = Buildable.class, value = "FALSE") boolean admitted)
+      @Initializer(source = Buildable.class, value = "FALSE") boolean admitted,
+      Optional<List<PromotionBlocker>> blockers)
       implements ServerViewBuilder.With {
 
     /** Returns whether the configuration and overrides allow the server to become ACTIVE. */
@@ -396,27 +350,9 @@ public record SiteView(
       return override.filter(OverrideView::isSeeding).isPresent();
     }
 
-    /**
-     * Returns whether the server is a promotable STANDBY with no known write problem or consistency
-     * risk.
-     */
-    public boolean isReadyStandby() {
-      return state == ServerState.STANDBY && isFitForPromotion();
-    }
-
-    /** Like {@link #isReadyStandby}, but also accepts an admitted server in its hold-down. */
-    public boolean isReadyInOutage() {
-      return (state == ServerState.STANDBY || admitted) && isFitForPromotion();
-    }
-
-    private boolean isFitForPromotion() {
-      return isPromotable()
-          && facts.stream()
-              .allMatch(
-                  polled ->
-                      polled.vitals().unwritableReason().isEmpty()
-                          && !(polled.galera().isPresent() && polled.isReadOnly())
-                          && polled.integrity().risks().isEmpty());
+    /** Returns what rules this server out for the purpose; empty if nothing. */
+    public List<PromotionBlocker> blockersFor(PromotionPurpose purpose) {
+      return purpose.findBlockers(this);
     }
 
     /**

@@ -17,6 +17,7 @@ import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseTiming;
 import dev.mpp.core.lease.ManagementState;
+import dev.mpp.core.model.BlockingFact;
 import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.DataDeclaration;
 import dev.mpp.core.model.FaultCode;
@@ -831,6 +832,11 @@ public final class ObservedService implements RunningService {
                 .or(() -> findBlockingRisks(candidate))
                 .or(
                     () ->
+                        BlockingFact.findIn(candidate.requireFacts()).stream()
+                            .map(BlockingFact::cause)
+                            .findFirst())
+                .or(
+                    () ->
                         describeMaintenance(site).filter(_ -> !site.equals(previousWriter.site())));
         if (blocker.isPresent()) {
           ineligibleReasons.add(candidate + ": " + blocker.get());
@@ -1124,6 +1130,8 @@ public final class ObservedService implements RunningService {
                             .map(risk -> risk.remedyFor(candidate.address()))
                             .distinct()
                             .collect(Collectors.joining("; ")))));
+    BlockingFact.findIn(candidate.requireFacts())
+        .forEach(fact -> blockers.add(fact.toBlocker(candidate.address())));
     if (isUnwritable(candidate)) {
       blockers.add(
           new PromotionBlocker(

@@ -6,6 +6,7 @@ import dev.mpp.core.lease.LeaseStoreLimits;
 import dev.mpp.core.lease.SiteMaintenance;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.NetworkAlert;
+import dev.mpp.core.model.PromotionPurpose;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.SiteId;
@@ -245,7 +246,7 @@ public record SwitchoverPrecondition(String name, boolean ok, String text, boole
     return pool == null
         ? new SwitchoverPrecondition(
             "ready", false, target + " reports no pool for " + context.entry().service())
-        : pool.isReadyIfAssigned() && !pool.eligible()
+        : pool.blockersFor(PromotionPurpose.SWITCHOVER).isEmpty() && !pool.eligible()
             ? new SwitchoverPrecondition(
                 "ready",
                 true,

@@ -1,7 +1,6 @@
 package dev.mpp.view.status;
 
 import dev.mpp.core.diagnosis.Fault;
-import dev.mpp.core.diagnosis.GaleraQuorum;
 import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.ServerState;
@@ -19,7 +18,11 @@ import java.util.stream.Stream;
 
 /** Summarizes the health of a Galera service for status output, the dashboard and alerts. */
 record ClusterVerdict(
-    NodeSnapshot snapshot, NodeSnapshot.Service service, OutageHistory history, long nowNanos) {
+    NodeSnapshot snapshot,
+    NodeSnapshot.Service service,
+    OutageHistory history,
+    FailoverStatus failover,
+    long nowNanos) {
   ServiceVerdict evaluate() {
     Optional<SiteId> active = service.activeSite(nowNanos).filter(_ -> service.entry().serving());
     if (active.isEmpty() && !snapshot.hasQuorum(nowNanos)) {
@@ -148,24 +151,23 @@ record ClusterVerdict(
           withFaults(text.withDetail(routing), faults),
           List.of("mpp resume " + service.name()));
     }
-    List<String> obstacles = FailoverObstacles.listObstacles(snapshot, service, nowNanos);
+
     if (!faults.isEmpty()) {
       Fault worst = faults.getFirst();
       OptionalLong durationMillis = history.faultDurationMillis(service.name(), worst, nowNanos);
       VerdictText text =
-          VerdictText.of(worst, durationMillis).withDetail(routing).withDetails(obstacles);
+          VerdictText.of(worst, durationMillis)
+              .withDetail(routing)
+              .withDetail(failover.isUnprotected() ? failover.summary() : "");
       return ServiceVerdict.degraded(
               worst.code(), withFaults(text, faults.subList(1, faults.size())), remedyFor(worst))
           .withDurationMillis(durationMillis);
     }
-    if (!obstacles.isEmpty()) {
+    if (failover.isUnprotected()) {
       return ServiceVerdict.degraded(
           FaultCode.NO_FAILOVER_TARGET,
-          VerdictText.of("a failover would not work").withDetails(obstacles).withDetail(routing),
-          List.of(
-              FailoverObstacles.explainGaleraQuorumRisk(snapshot, service, nowNanos).isPresent()
-                  ? GaleraQuorum.REMEDY
-                  : "mpp ready " + service.name()));
+          VerdictText.of(failover.description()).withDetail(routing),
+          List.of(failover.remedy().isEmpty() ? "mpp ready " + service.name() : failover.remedy()));
     }
     return ServiceVerdict.healthy(Level.OK, VerdictText.of(routing));
   }

@@ -2,20 +2,27 @@ package dev.mpp.view.status;
 
 import dev.mpp.core.diagnosis.FailoverPlan;
 import dev.mpp.core.diagnosis.FailoverPlanner;
+import dev.mpp.core.diagnosis.SuccessorForecast;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
+import dev.mpp.core.settings.LeaseProfile;
+import dev.mpp.core.settings.SiteSettings;
 import dev.mpp.view.snapshot.NodeSnapshot;
 import dev.mpp.view.snapshot.NodeSnapshot.Service;
 import dev.mpp.view.snapshot.WriterEvidence;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Applies {@link FailoverPlanner} to what a node's snapshot knows. */
 public final class FailoverForecast {
@@ -43,27 +50,47 @@ public final class FailoverForecast {
   }
 
   /** Predicts what would happen if the ACTIVE site, if there is one, were lost now. */
-  static FailoverPlan ofLosingActiveSite(
-      NodeSnapshot snapshot, FailoverPlan.PlanSettings settings, long nowNanos) {
-    FailoverPlan.KnownState known = knownState(snapshot, settings.service(), nowNanos);
-    return FailoverPlanner.plan(settings, known, known.activeSite().map(Set::of).orElse(Set.of()));
+  static FailoverPlan ofLosingActiveSite(ServiceEvidence evidence) {
+    FailoverPlan.KnownState known =
+        knownState(evidence.snapshot(), evidence.name(), evidence.nowNanos());
+    return FailoverPlanner.plan(
+        settingsOf(evidence), known, known.activeSite().map(Set::of).orElse(Set.of()));
   }
 
-  /** Returns whether one of the candidates could take over if the given site were lost now. */
-  static boolean canAnyReplaceLostSite(
-      List<SiteId> candidates,
-      SiteId lostSite,
-      NodeSnapshot snapshot,
-      Service service,
-      long nowNanos) {
-    return service.failoverSettings().stream()
-        .allMatch(
-            settings ->
-                FailoverPlanner.canAnyTakeOver(
-                    candidates,
-                    settings,
-                    knownState(snapshot, service.name(), nowNanos),
-                    lostSite));
+  /** Predicts which sites would take over if the given site, if any, were lost now. */
+  static SuccessorForecast ofSuccessors(ServiceEvidence evidence, Optional<SiteId> lostSite) {
+    return SuccessorForecast.of(
+        settingsOf(evidence),
+        knownState(evidence.snapshot(), evidence.name(), evidence.nowNanos()),
+        lostSite.map(Set::of).orElse(Set.of()));
+  }
+
+  /** Falls back to the snapshot's topology while a reload is removing the service. */
+  static FailoverPlan.PlanSettings settingsOf(ServiceEvidence evidence) {
+    return evidence.service().failoverSettings().orElseGet(() -> inferSettings(evidence));
+  }
+
+  private static FailoverPlan.PlanSettings inferSettings(ServiceEvidence evidence) {
+    NodeSnapshot snapshot = evidence.snapshot();
+    Map<SiteId, SiteSettings.Member> members = new LinkedHashMap<>();
+    Stream.concat(snapshot.sites().stream(), evidence.sites())
+        .forEach(
+            site ->
+                members.put(
+                    site,
+                    snapshot.members().getOrDefault(site, new SiteSettings.Member(false, 0))));
+    return new FailoverPlan.PlanSettings(
+        evidence.name(),
+        members,
+        evidence.sites().collect(Collectors.toSet()),
+        false,
+        LeaseProfile.DEFAULT.timing(),
+        0,
+        OptionalLong.empty(),
+        Optional.empty(),
+        snapshot.runsWithoutRaft() ? OptionalLong.of(0) : OptionalLong.empty(),
+        Set.of(),
+        OptionalLong.empty());
   }
 
   private static FailoverPlan.KnownState knownState(

@@ -1,9 +1,11 @@
 package dev.mpp.view.status;
 
+import dev.mpp.core.event.SuccessorRanking;
 import dev.mpp.core.model.ApplyBacklog;
 import dev.mpp.core.model.CommitPacing;
 import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.FailoverPhase;
+import dev.mpp.core.model.PromotionPurpose;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServiceKind;
@@ -12,7 +14,9 @@ import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.core.text.ElapsedTime;
 import dev.mpp.view.snapshot.NodeSnapshot;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -64,19 +68,31 @@ public record FailoverPrediction(ServerAddress server, ApplyBacklog backlog) {
         || snapshot.activeServer(service.name(), nowNanos).isEmpty()) {
       return Stream.empty();
     }
+    PromotionPurpose localPurpose =
+        service.addresses().size() < 2 ? PromotionPurpose.OUTAGE : PromotionPurpose.SWITCHOVER;
     Stream<ServerView> local =
         snapshot
             .freshServers(active.get(), service.name(), nowNanos)
-            .filter(
-                service.addresses().size() < 2
-                    ? ServerView::isReadyInOutage
-                    : ServerView::isReadyStandby);
+            .filter(server -> server.blockersFor(localPurpose).isEmpty());
     Stream<ServerView> remote =
-        StandbySites.rankIgnoringProgress(snapshot, service, active, nowNanos).stream()
+        rankIgnoringProgress(new ServiceEvidence(snapshot, service, nowNanos)).stream()
             .flatMap(site -> snapshot.freshPool(site, service.name(), nowNanos).stream())
             .filter(pool -> pool.reachProblem().isEmpty())
             .flatMap(pool -> pool.findHeldDownSuccessor().or(pool::findCandidate).stream());
     return Stream.concat(local, remote);
+  }
+
+  /**
+   * Returns the eligible sites in the order that applies once all have received the same
+   * transactions. Under load, their reported progress mostly shows which site polled last.
+   */
+  private static List<SiteId> rankIgnoringProgress(ServiceEvidence evidence) {
+    Map<SiteId, SuccessorRanking.Standing> standings = new HashMap<>();
+    for (SiteId site : evidence.forecastLossOf(evidence.activeSite()).listEligibleSites()) {
+      standings.put(
+          site, SuccessorRanking.Standing.of(evidence.pool(site).orElseThrow()).withProgress(0));
+    }
+    return SuccessorRanking.rankSites(standings, evidence.entry(), evidence.snapshot().members());
   }
 
   /**

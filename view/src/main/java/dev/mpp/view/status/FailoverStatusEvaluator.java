@@ -1,102 +1,89 @@
 package dev.mpp.view.status;
 
 import dev.mpp.core.model.FaultCode;
-import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.SiteId;
-import dev.mpp.core.text.Clauses;
-import dev.mpp.view.snapshot.GaleraClusters;
-import dev.mpp.view.status.FailoverStatus.State;
-import java.util.List;
+import dev.mpp.view.status.FailoverStatus.Kind;
 import java.util.Optional;
 
 /**
  * Computes the {@link FailoverStatus} of a service. The first matching row applies.
  *
  * <pre>
- *   Evidence                                                       State
- *   observe mode, or the writer is not adopted yet                 NOT_READY
- *   the node has no quorum, or does not know where writes go       UNKNOWN
+ *   Evidence                                                       Kind
+ *   observe mode, or the writer is not adopted yet                 UNMANAGED
+ *   the node has no quorum, or does not know the ACTIVE server     UNKNOWN
  *   a switchover is in progress                                    UNKNOWN
- *   a pause, a pinned server or a release is in effect             NOT_READY
- *   no server is writable                                          NOT_READY
+ *   a pause, a pinned server or a release is in effect             PREVENTED
+ *   that server has no usable successor                            see {@link SuccessorEvaluator}
+ *   the node does not know whether that server accepts writes      UNKNOWN
+ *   no server is writable                                          NO_WRITER
  *   the writer's site has no lease or is unreachable               UNKNOWN
- *   otherwise                                                      see {@link FailoverOutlook}
+ *   that site cannot fence a server                                PREVENTED
+ *   otherwise                                                      see {@link SuccessorEvaluator}
  * </pre>
  */
 record FailoverStatusEvaluator(ServiceEvidence evidence, ServiceProblems problems) {
-
   FailoverStatus evaluate(ServiceCondition condition, WriteStatus writes) {
     if (!evidence.isNodeStalled() && evidence.snapshot().isObserveOnly(evidence.service())) {
-      return withoutTargets(State.NOT_READY, "MPP only observes the service");
+      return create(Kind.UNMANAGED, "MPP only observes the service");
     }
     if (condition instanceof ServiceCondition.AdoptionPending) {
-      return withoutTargets(State.NOT_READY, "MPP has not adopted the writable server yet");
+      return create(Kind.UNMANAGED, "MPP has not adopted the writable server yet");
     }
-    if (writes.state() == WriteStatus.State.UNKNOWN) {
-      return new FailoverStatus(
-          State.UNKNOWN, List.of(), writes.description(), writes.evidenceAgeMillis());
+    boolean writerUnknown = writes.state() == WriteStatus.State.UNKNOWN;
+    boolean hasQuorum = evidence.snapshot().hasQuorum(evidence.nowNanos());
+    if (writerUnknown && !(hasQuorum && condition instanceof ServiceCondition.Writable)) {
+      return unknown(writes);
     }
-    if (!evidence.snapshot().hasQuorum(evidence.nowNanos())) {
-      return new FailoverStatus(
-          State.UNKNOWN,
-          List.of(),
-          "unknown: " + evidence.localSite() + " has no quorum",
-          evidence.leaseStoreAgeMillis());
+    if (!hasQuorum) {
+      return unknown(evidence.localSite() + " has no quorum")
+          .withEvidenceAgeMillis(evidence.leaseStoreAgeMillis());
     }
     Optional<OperatorHold> hold = OperatorHold.find(evidence);
     if (hold.isPresent()) {
       String headline = hold.get().text().headline();
       return hold.get().code() == FaultCode.SWITCHOVER_IN_PROGRESS
-          ? withoutTargets(State.UNKNOWN, "unknown: " + headline)
-          : withoutTargets(State.NOT_READY, headline);
+          ? unknown(headline)
+          : create(Kind.PREVENTED, headline).withRemedy(hold.get().remedy());
+    }
+    // A missing target stays a problem while the ACTIVE server misses a poll or waits for an ACK.
+    if (condition instanceof ServiceCondition.Writable(SiteId active)
+        && evidence.pool(active).isPresent()
+        && assessSuccessors(active).isUnprotected()) {
+      return assessSuccessors(active);
+    }
+    if (writerUnknown) {
+      return unknown(writes);
     }
     if (writes.site().isEmpty()) {
-      return withoutTargets(State.NOT_READY, "writes must be restored first");
+      return create(Kind.NO_WRITER, "writes must be restored first");
     }
     SiteId site = writes.site().get();
     if (evidence.pool(site).isEmpty()) {
-      return withoutTargets(
-          State.UNKNOWN, "unknown: " + evidence.localSite() + " cannot reach " + site);
+      return unknown(evidence.localSite() + " cannot reach " + site);
     }
     if (!evidence.activeSite().equals(writes.site()) || !evidence.entry().serving()) {
-      return withoutTargets(State.UNKNOWN, "unknown: " + site + " has no confirmed lease");
+      return unknown(site + " has no confirmed lease");
     }
     return condition instanceof ServiceCondition.FenceFailed
-        ? withoutTargets(State.NOT_READY, site + " cannot fence a server")
-        : evaluateOutlook(site, writes);
+        ? create(Kind.PREVENTED, site + " cannot fence a server")
+        : assessSuccessors(site);
   }
 
-  private FailoverStatus evaluateOutlook(SiteId site, WriteStatus writes) {
-    Optional<ServerAddress> bottleneck =
-        GaleraClusters.findBottleneck(evidence.snapshot(), evidence.name(), evidence.nowNanos());
-    if (bottleneck.isPresent()) {
-      return withoutTargets(
-          State.NOT_READY, bottleneck.get() + " would delay the commits of any other writer too");
-    }
-    if (evidence.isSingleSite()
-        && writes.servers().size() > 1
-        && FailoverObstacles.listObstacles(
-                evidence.snapshot(), evidence.service(), evidence.nowNanos())
-            .isEmpty()) {
-      List<String> hosts = writes.servers().stream().map(ServerAddress::host).toList();
-      return create(State.READY, hosts, "the other Galera writers would continue");
-    }
-    FailoverOutlook outlook = problems.outlook(site);
-    String description = outlook.describe(evidence, site);
-    return switch (outlook.kind()) {
-      case READY -> create(State.READY, outlook.targets(), description);
-      case LAST_RESORT, DOUBTFUL, SERVER_FAILURE_ONLY ->
-          create(State.DOUBTFUL, outlook.targets(), description);
-      case NO_TARGET ->
-          withoutTargets(State.NOT_READY, description + ": " + Clauses.join(outlook.obstacles()));
-    };
+  private FailoverStatus assessSuccessors(SiteId site) {
+    return problems.assessSuccessors(site).withEvidenceAgeMillis(evidence.oldestReportAgeMillis());
   }
 
-  private FailoverStatus withoutTargets(State state, String description) {
-    return create(state, List.of(), description);
+  private static FailoverStatus unknown(WriteStatus writes) {
+    return FailoverStatus.of(Kind.UNKNOWN, writes.description())
+        .withEvidenceAgeMillis(writes.evidenceAgeMillis());
   }
 
-  private FailoverStatus create(State state, List<String> targets, String description) {
-    return new FailoverStatus(state, targets, description, evidence.oldestReportAgeMillis());
+  private FailoverStatus unknown(String reason) {
+    return create(Kind.UNKNOWN, "unknown: " + reason);
+  }
+
+  private FailoverStatus create(Kind kind, String cause) {
+    return FailoverStatus.of(kind, cause).withEvidenceAgeMillis(evidence.oldestReportAgeMillis());
   }
 }

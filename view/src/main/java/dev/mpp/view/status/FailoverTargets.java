@@ -1,9 +1,9 @@
 package dev.mpp.view.status;
 
+import dev.mpp.core.model.PromotionPurpose;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
-import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.view.snapshot.NodeSnapshot;
 import java.util.List;
 import java.util.Optional;
@@ -32,7 +32,11 @@ public record FailoverTargets(NodeSnapshot snapshot) {
     return views.stream()
         .filter(
             v -> !v.site().equals(activeSite) && !snapshot.siteRestrictions().containsKey(v.site()))
-        .filter(v -> v.pool(service).filter(PoolView::isReadyIfAssigned).isPresent())
+        .filter(
+            v ->
+                v.pool(service)
+                    .filter(pool -> pool.blockersFor(PromotionPurpose.SWITCHOVER).isEmpty())
+                    .isPresent())
         .map(SiteView::site)
         .toList();
   }

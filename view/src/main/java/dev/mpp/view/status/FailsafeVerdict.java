@@ -66,12 +66,7 @@ record FailsafeVerdict(ServiceEvidence evidence, ServiceProblems problems, Fails
     if (evidence.entry().paused().isPresent()) {
       return "automatic failover is paused";
     }
-    List<SiteId> targets =
-        StandbySites.findEligible(
-            evidence.snapshot(),
-            evidence.service(),
-            Optional.of(writer.site()),
-            evidence.nowNanos());
+    List<SiteId> targets = evidence.forecastLossOf(Optional.of(writer.site())).listEligibleSites();
     if (targets.isEmpty()) {
       return "no failover target is available";
     }

@@ -2,6 +2,7 @@ package dev.mpp.view.status;
 
 import dev.mpp.core.lease.SiteMaintenance;
 import dev.mpp.core.model.PromotionBlocker.Kind;
+import dev.mpp.core.model.PromotionPurpose;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.PoolView;
@@ -75,10 +76,8 @@ public record PendingSwitchover(List<SiteId> targets, boolean blocked, String de
       return new PendingSwitchover(targets, true, stays + " because the service is paused");
     }
     if (targets.isEmpty()) {
-      String obstacle =
-          FailoverObstacles.explainNoFailoverTarget(snapshot, service, nowNanos)
-              .map(text -> " (" + text + ")")
-              .orElse("");
+      FailoverStatus failover = VerdictEvaluator.assessFailover(snapshot, service, nowNanos);
+      String obstacle = failover.isUnprotected() ? " (" + failover.cause() + ")" : "";
       return new PendingSwitchover(
           targets, true, stays + " until another site is eligible" + obstacle);
     }
@@ -150,7 +149,7 @@ public record PendingSwitchover(List<SiteId> targets, boolean blocked, String de
   private static boolean isReady(PoolView pool) {
     List<Kind> blockers = pool.blockers().stream().map(blocker -> blocker.kind()).toList();
     return pool.reachProblem().isEmpty()
-        && (pool.isReadyIfAssigned()
+        && (pool.blockersFor(PromotionPurpose.SWITCHOVER).isEmpty()
             || (blockers.contains(Kind.SITE_MAINTENANCE)
                 && PASSING_BLOCKERS.containsAll(blockers)));
   }

@@ -75,12 +75,7 @@ public final class QuorumWarnings {
                 explainQuorumLossWithout(
                     snapshot, self, site.equals(self) ? List.of() : List.of(site), nowNanos)
                     .map(
-                        reason ->
-                            site
-                                + " would lose quorum and "
-                                + effect
-                                + "; according to this node's mpp.yml, "
-                                + reason)
+                        reason -> site + " would lose quorum and " + effect + ", because " + reason)
                     .stream())
         .findFirst();
   }
@@ -89,15 +84,29 @@ public final class QuorumWarnings {
    * Explains why no candidate site could reach a Raft majority if {@code lostSite} failed, or
    * returns empty if one could. An empty candidate list means all sites.
    */
-  static Optional<String> explainQuorumLossWithout(
+  private static Optional<String> explainQuorumLossWithout(
+      NodeSnapshot snapshot, SiteId lostSite, List<SiteId> candidates, long nowNanos) {
+    return snapshot.runsWithoutRaft()
+            || snapshot
+                .connectivity(nowNanos)
+                .isMajority(findRemainingVoters(snapshot, lostSite, candidates, nowNanos))
+        ? Optional.empty()
+        : Optional.of(explainMissingVotes(snapshot, lostSite, candidates, nowNanos));
+  }
+
+  private static Set<SiteId> findRemainingVoters(
+      NodeSnapshot snapshot, SiteId lostSite, List<SiteId> candidates, long nowNanos) {
+    return snapshot
+        .connectivity(nowNanos)
+        .largestConnectedGroup(
+            Set.of(lostSite), candidates.isEmpty() ? snapshot.sites() : candidates);
+  }
+
+  /** States why the other sites would not vote with the candidates if {@code lostSite} failed. */
+  static String explainMissingVotes(
       NodeSnapshot snapshot, SiteId lostSite, List<SiteId> candidates, long nowNanos) {
     QuorumConnectivity connectivity = snapshot.connectivity(nowNanos);
-    Set<SiteId> remainingVoters =
-        connectivity.largestConnectedGroup(
-            Set.of(lostSite), candidates.isEmpty() ? snapshot.sites() : candidates);
-    if (snapshot.runsWithoutRaft() || connectivity.isMajority(remainingVoters)) {
-      return Optional.empty();
-    }
+    Set<SiteId> remainingVoters = findRemainingVoters(snapshot, lostSite, candidates, nowNanos);
     Stream<SiteId> connectedSites =
         Stream.concat(candidates.stream(), snapshot.sites().stream())
             .filter(remainingVoters::contains);
@@ -117,9 +126,8 @@ public final class QuorumWarnings {
                                     ? "is unreachable"
                                     : partitionReason))
             .toList();
-    String reason = missing.isEmpty() ? "" : ": " + String.join(", ", missing);
-    return Optional.of(
-        "without %s only %d of %d sites could vote%s"
-            .formatted(lostSite, remainingVoters.size(), snapshot.sites().size(), reason));
+    return missing.isEmpty()
+        ? "this node's mpp.yml lists only " + snapshot.sites().size() + " sites"
+        : String.join(" and ", missing);
   }
 }

@@ -11,20 +11,26 @@ import java.util.Optional;
  * Whether a failover of one service would work now, as {@code mpp ready} shows it. {@link
  * ReadinessEvaluator} computes the report.
  *
- * @param ready whether the failover would work and nothing deserves a warning
+ * @param withoutWarnings whether the failover would work and nothing deserves a warning, except
+ *     perhaps the {@linkplain FailoverStatus#siteLossLimit limit of the topology}
  * @param summary the result and its reasons, one clause per entry
  * @param activeSite the site whose loss the report assumes
  * @param sites every site and witness, in configured order
  */
 public record ReadinessReport(
-    boolean failoverPossible,
-    boolean ready,
+    FailoverStatus failover,
+    boolean withoutWarnings,
     List<String> summary,
     Optional<SiteId> activeSite,
     List<Site> sites) {
   public ReadinessReport {
     summary = List.copyOf(summary);
     sites = List.copyOf(sites);
+  }
+
+  /** Returns whether the service would also survive the loss of its site, without any warning. */
+  public boolean isReady() {
+    return withoutWarnings && failover.siteLossLimit().isEmpty();
   }
 
   /**

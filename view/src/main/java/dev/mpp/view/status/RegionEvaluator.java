@@ -73,10 +73,7 @@ public final class RegionEvaluator {
     if (active.filter(sites::contains).isPresent()) {
       return Role.ACTIVE;
     }
-    if (StandbySites.findEligible(
-            evidence.snapshot(), evidence.service(), active, evidence.nowNanos())
-        .stream()
-        .anyMatch(sites::contains)) {
+    if (evidence.forecastLossOf(active).listEligibleSites().stream().anyMatch(sites::contains)) {
       return Role.AUTOMATIC;
     }
     // An unreachable site may be eligible, unless the in-sync set rules that out.

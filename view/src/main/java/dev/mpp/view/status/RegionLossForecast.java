@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /** Tells {@code mpp ready} what the loss of each whole region would do to a service. */
-record RegionLossForecast(ServiceEvidence evidence, FailoverPlan.PlanSettings settings) {
+record RegionLossForecast(ServiceEvidence evidence) {
   /** Returns no clauses unless the service is ACTIVE in one of several regions. */
   List<String> describe() {
     List<RegionStatus> regions = new RegionEvaluator(evidence).listRegions();
@@ -33,7 +33,7 @@ record RegionLossForecast(ServiceEvidence evidence, FailoverPlan.PlanSettings se
         FailoverForecast.ofLosing(
             Set.copyOf(evidence.snapshot().regions().sitesIn(region)),
             evidence.snapshot(),
-            settings,
+            FailoverForecast.settingsOf(evidence),
             evidence.nowNanos());
     return switch (plan.outcome()) {
       case UNCHANGED -> Optional.empty();

@@ -1,8 +1,10 @@
 package dev.mpp.view.status;
 
+import dev.mpp.core.diagnosis.SuccessorForecast;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.PromotionBlocker;
+import dev.mpp.core.model.PromotionPurpose;
 import dev.mpp.core.model.ServerFacts.WriteAccess;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServiceName;
@@ -78,7 +80,7 @@ record ServiceEvidence(NodeSnapshot snapshot, Service service, long nowNanos) {
   }
 
   Stream<ServerView> readyStandbys(SiteId site) {
-    return servers(site).filter(ServerView::isReadyInOutage);
+    return servers(site).filter(server -> server.blockersFor(PromotionPurpose.FORECAST).isEmpty());
   }
 
   Optional<ServerView> findServer(ActiveLocation location) {
@@ -114,7 +116,11 @@ record ServiceEvidence(NodeSnapshot snapshot, Service service, long nowNanos) {
             server ->
                 server.state() == ServerState.ACTIVE
                     && !server.isServingUnpolled()
-                    && WriterHealth.isFailing(server));
+                    && (WriterHealth.isFailing(server)
+                        || server
+                            .pollFailure()
+                            .filter(PollFailure::indicatesServerDown)
+                            .isPresent()));
   }
 
   /**
@@ -124,9 +130,11 @@ record ServiceEvidence(NodeSnapshot snapshot, Service service, long nowNanos) {
   List<String> failoverTargetNames(Optional<SiteId> active) {
     return isSingleSite() && active.isPresent()
         ? readyStandbys(active.get()).map(server -> server.address().host()).toList()
-        : StandbySites.findEligible(snapshot, service, active, nowNanos).stream()
-            .map(SiteId::name)
-            .toList();
+        : forecastLossOf(active).listEligibleSites().stream().map(SiteId::name).toList();
+  }
+
+  SuccessorForecast forecastLossOf(Optional<SiteId> site) {
+    return FailoverForecast.ofSuccessors(this, site);
   }
 
   /** A running server that MPP can no longer control, for example after its grants were lost. */

@@ -25,7 +25,7 @@ final class ServiceProblems {
   private final Readiness readiness;
   private final List<Fault> networkFaults;
   private final List<Fault> faults;
-  private final Map<SiteId, FailoverOutlook> outlooks = new HashMap<>();
+  private final Map<SiteId, FailoverStatus> successors = new HashMap<>();
 
   ServiceProblems(ServiceEvidence evidence, OutageHistory history, Readiness readiness) {
     this.evidence = evidence;
@@ -49,8 +49,9 @@ final class ServiceProblems {
   }
 
   /** Returns whether the service would survive the failure of this site's ACTIVE server. */
-  FailoverOutlook outlook(SiteId active) {
-    return outlooks.computeIfAbsent(active, _ -> FailoverOutlook.of(evidence, readiness, active));
+  FailoverStatus assessSuccessors(SiteId active) {
+    return successors.computeIfAbsent(
+        active, _ -> new SuccessorEvaluator(evidence, readiness, active).evaluate());
   }
 
   /** Returns the faults for the network alerts of all sites. */

@@ -111,6 +111,11 @@ public record ServiceVerdict(
     return Clauses.join(clauses) + (remedySteps.isEmpty() ? "" : " -> " + remedy());
   }
 
+  /** Like {@link #toSingleLine}, with the cause of the failover status in place of the text. */
+  public String describeFailoverProblem() {
+    return withText(VerdictText.of(failover.cause())).toSingleLine();
+  }
+
   ServiceVerdict withDetails(List<String> details) {
     return withText(text.withDetails(details));
   }

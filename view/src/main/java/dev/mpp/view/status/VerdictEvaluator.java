@@ -53,12 +53,15 @@ public final class VerdictEvaluator {
     ServiceProblems problems = new ServiceProblems(evidence, outageHistory, readiness);
     ServiceCondition condition = ConditionClassifier.classify(evidence);
     WriteStatus writes = new WriteStatusEvaluator(evidence).evaluate(condition);
+    FailoverStatus failover =
+        new FailoverStatusEvaluator(evidence, problems).evaluate(condition, writes);
     ServiceVerdict verdict =
         StartupVerdict.reword(
-                describe(condition, evidence, problems, outageHistory, writes), condition, evidence)
+                describe(condition, evidence, problems, outageHistory, writes, failover),
+                condition,
+                evidence)
             .withWrites(writes)
-            .withFailover(
-                new FailoverStatusEvaluator(evidence, problems).evaluate(condition, writes));
+            .withFailover(failover);
     if (followsFailovers(condition)) {
       verdict =
           verdict
@@ -71,20 +74,32 @@ public final class VerdictEvaluator {
         verdict.remedySteps().stream().map(readiness.reseed()::complete).toList());
   }
 
+  /** Returns the failover status from polls alone, for warnings about a planned operation. */
+  public static FailoverStatus assessFailover(
+      NodeSnapshot snapshot, NodeSnapshot.Service service, long nowNanos) {
+    return evaluate(snapshot, service, new OutageHistory(_ -> {}), nowNanos).failover();
+  }
+
   private static ServiceVerdict describe(
       ServiceCondition condition,
       ServiceEvidence evidence,
       ServiceProblems problems,
       OutageHistory history,
-      WriteStatus writes) {
+      WriteStatus writes,
+      FailoverStatus failoverStatus) {
     OutageVerdict outage = new OutageVerdict(evidence, problems, history, writes);
     FailoverVerdict failover = new FailoverVerdict(evidence, problems, history, outage);
     RegionEvaluator regions = new RegionEvaluator(evidence);
-    WritableVerdict writable = new WritableVerdict(evidence, problems, writes);
+    WritableVerdict writable = new WritableVerdict(evidence, problems, writes, failoverStatus);
     return switch (condition) {
       case NodeStalled _ -> outage.describeStalledNode();
       case GaleraCluster _ ->
-          new ClusterVerdict(evidence.snapshot(), evidence.service(), history, evidence.nowNanos())
+          new ClusterVerdict(
+                  evidence.snapshot(),
+                  evidence.service(),
+                  history,
+                  failoverStatus,
+                  evidence.nowNanos())
               .evaluate();
       case ObserveMode _ -> new ObserveModeVerdict(evidence, problems, outage).describe();
       case AdoptionPending(ServerAddress writer) -> writable.describePendingAdoption(writer);

@@ -5,16 +5,17 @@ import dev.mpp.core.diagnosis.Fault;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.NetworkAlert;
+import dev.mpp.core.model.PromotionPurpose;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.PoolView;
-import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.core.readiness.Readiness;
 import dev.mpp.core.text.Clauses;
 import dev.mpp.view.status.ServiceVerdict.Level;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * Describes a service that accepts writes. The first matching row is the headline, and the other
@@ -27,10 +28,15 @@ import java.util.Optional;
  *   there is no failover target                                      DEGRADED
  *   a readiness check fails (mpp ready)                              DEGRADED
  *   the ACTIVE site's checkpoints are failing                        DEGRADED
+ *   the last poll shows that clients cannot write                    DOWN
  *   none of these                                                    OK
  * </pre>
  */
-record WritableVerdict(ServiceEvidence evidence, ServiceProblems problems, WriteStatus writes) {
+record WritableVerdict(
+    ServiceEvidence evidence,
+    ServiceProblems problems,
+    WriteStatus writes,
+    FailoverStatus failover) {
   /** Describes a writable server that MPP is about to adopt. */
   ServiceVerdict describePendingAdoption(ServerAddress writer) {
     FaultCode code = FaultCode.ADOPTION_PENDING;
@@ -58,9 +64,10 @@ record WritableVerdict(ServiceEvidence evidence, ServiceProblems problems, Write
   }
 
   private ServiceVerdict describeWorstProblem(SiteId active) {
-    FailoverOutlook outlook = problems.outlook(active);
+
+    FailoverStatus outlook = problems.assessSuccessors(active);
     String writable = describeWrites() + LocationText.describe(evidence, active);
-    String standby = outlook.describe(evidence, active);
+    String standby = outlook.isPossible() && !failover.isPossible() ? "" : outlook.summary();
     boolean hasRegularTarget = hasTargetOutsideHoldDown(active);
     List<Fault> faults =
         problems.faults().stream()
@@ -95,8 +102,7 @@ record WritableVerdict(ServiceEvidence evidence, ServiceProblems problems, Write
           problems
               .toText(worst)
               .withDetail(writable)
-              .withDetail(
-                  isProtectedDuringHoldDown(worst, outlook) ? "commits are protected again" : "")
+              .withDetail(isProtectedDuringHoldDown(worst) ? "commits are protected again" : "")
               .withDetail(standby)
               .withDetails(problems.describeRemaining(faults.subList(1, faults.size())))
               .withDetails(failedChecks)
@@ -104,17 +110,16 @@ record WritableVerdict(ServiceEvidence evidence, ServiceProblems problems, Write
       return ServiceVerdict.degraded(worst.code(), text, problems.remedyFor(worst))
           .withDurationMillis(problems.durationMillis(worst));
     }
-    if (!outlook.obstacles().isEmpty()) {
+    if (outlook.isUnprotected() && outlook.kind() != FailoverStatus.Kind.DAMAGED_TARGET) {
       VerdictText text =
-          VerdictText.of(standby)
-              .withDetails(outlook.obstacles())
+          VerdictText.of(outlook.description())
               .withDetail(writable)
               .withDetails(failedChecks)
               .withDetail(possibleIsolation);
       String remedy =
-          evidence.isSingleSite() && !outlook.targets().isEmpty()
-              ? "if this persists, run mpp mysql check"
-              : FaultCode.NO_FAILOVER_TARGET.remedyFor(evidence.name());
+          outlook.remedy().isEmpty()
+              ? FaultCode.NO_FAILOVER_TARGET.remedyFor(evidence.name())
+              : outlook.remedy();
       return ServiceVerdict.degraded(FaultCode.NO_FAILOVER_TARGET, text, List.of(remedy));
     }
     if (!failedChecks.isEmpty()) {
@@ -136,7 +141,15 @@ record WritableVerdict(ServiceEvidence evidence, ServiceProblems problems, Write
               .withDetail(standby);
       return ServiceVerdict.degraded(FaultCode.SITE_ISOLATED, text, Clauses.split(alert.remedy()));
     }
-    return ServiceVerdict.healthy(Level.OK, VerdictText.of(writable, standby));
+    if (writes.state() == WriteStatus.State.NOT_WRITABLE) {
+      return ServiceVerdict.down(
+          FaultCode.COMMITS_FAILING,
+          VerdictText.of(writable).withDetail("writes go to " + writes.description()),
+          OptionalLong.empty(),
+          List.of("if this persists, run mpp journal"));
+    }
+    return ServiceVerdict.healthy(
+        Level.OK, standby.isEmpty() ? VerdictText.of(writable) : VerdictText.of(writable, standby));
   }
 
   private String describeWrites() {
@@ -150,7 +163,9 @@ record WritableVerdict(ServiceEvidence evidence, ServiceProblems problems, Write
   /** Returns whether a failover target exists that a switchover could use as well. */
   private boolean hasTargetOutsideHoldDown(SiteId active) {
     return evidence.isSingleSite()
-        ? evidence.servers(active).anyMatch(ServerView::isReadyStandby)
+        ? evidence
+            .servers(active)
+            .anyMatch(server -> server.blockersFor(PromotionPurpose.SWITCHOVER).isEmpty())
         : evidence
             .sites()
             .filter(site -> !site.equals(active))
@@ -158,10 +173,10 @@ record WritableVerdict(ServiceEvidence evidence, ServiceProblems problems, Write
             .anyMatch(PoolView::eligible);
   }
 
-  private boolean isProtectedDuringHoldDown(Fault worst, FailoverOutlook outlook) {
+  private boolean isProtectedDuringHoldDown(Fault worst) {
     LeaseEntry lease = evidence.entry();
     return isServerRecovery(worst)
-        && outlook.kind() == FailoverOutlook.Kind.READY
+        && failover.kind() == FailoverStatus.Kind.READY
         && (lease.inSyncSites().size() > 1 || lease.relayLog().isKnown());
   }
 

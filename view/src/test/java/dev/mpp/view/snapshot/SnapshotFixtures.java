@@ -101,7 +101,8 @@ public final class SnapshotFixtures {
         cause,
         SiteView.ViewId.NONE,
         state == ServerState.STANDBY ? ApplyBacklog.EMPTY : ApplyBacklog.UNREPORTED,
-        false);
+        false,
+        Optional.empty());
   }
 
   private static ServerFacts facts(ServerState state) {

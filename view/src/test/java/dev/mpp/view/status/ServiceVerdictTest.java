@@ -172,6 +172,7 @@ public class ServiceVerdictTest {
                 snapshot,
                 snapshot.services().getFirst(),
                 new OutageHistory(_ -> {}),
+                FailoverStatus.NOT_EVALUATED,
                 SnapshotFixtures.NOW_NANOS)
             .evaluate();
     assertEquals(ServiceVerdict.Level.DOWN, verdict.level());
@@ -374,14 +375,14 @@ public class ServiceVerdictTest {
   @Test
   void explainsWhyNoSiteCanTakeOver() {
     assertVerdict(
-        "DEGRADED mysql.eraser.com no site to fail over to (local standby: 10.1.0.2:3306); "
-            + "site2: its pool is FAIL; writable at site1 (10.1.0.1) -> mpp ready "
+        "DEGRADED mysql.eraser.com site2 is not eligible (its pool is FAIL), so there is no site to fail"
+            + " over to (local standby: 10.1.0.2:3306); writable at site1 (10.1.0.1) -> mpp ready "
             + "mysql.eraser.com [no-failover-target]",
         withSite2Pool(
             healthySnapshot(), pool -> pool.withEligible(false).withReason("its pool is FAIL")));
     assertVerdict(
-        "DEGRADED mysql.eraser.com no site to fail over to (local standby: 10.1.0.2:3306); "
-            + "only site1 has every acknowledged commit; writable at site1 (10.1.0.1); only site1"
+        "DEGRADED mysql.eraser.com site2 is not eligible (it may be missing acknowledged commits), so there"
+            + " is no site to fail over to (local standby: 10.1.0.2:3306); writable at site1 (10.1.0.1); only site1"
             + " has the latest commits; some may be lost if that site fails -> mpp ready "
             + "mysql.eraser.com [no-failover-target]",
         SnapshotFixtures.withoutEligibleStandby(healthySnapshot()));
@@ -399,19 +400,12 @@ public class ServiceVerdictTest {
             + " connection to that site [site-unreachable]",
         withWitness(snapshot, gone));
     assertVerdict(
-        "DEGRADED mysql.eraser.com no site to fail over to if all of site1 is lost"
-            + " (local standby: 10.1.0.2:3306); "
-            + "without site1 only 1 of 3 sites could vote: site3 cannot reach site2; writable at "
-            + "site1 (10.1.0.1) -> mpp ready mysql.eraser.com [no-failover-target]",
-        withWitnessLink(snapshot, false));
+        describeMissingQuorum("site3 cannot reach site2"), withWitnessLink(snapshot, false));
     Peer witnessPeer = snapshot.peers().getLast();
     var empty = Optional.of(new SiteView.LeaseStoreReplicaView("", -1, -1, ""));
     SiteView witnessWithoutStore = witnessPeer.view().orElseThrow().withLeaseStore(empty);
     assertVerdict(
-        "DEGRADED mysql.eraser.com no site to fail over to if all of site1 is lost"
-            + " (local standby: 10.1.0.2:3306); "
-            + "without site1 only 1 of 3 sites could vote: site3 has no lease store yet; writable"
-            + " at site1 (10.1.0.1) -> mpp ready mysql.eraser.com [no-failover-target]",
+        describeMissingQuorum("site3 has no lease store yet"),
         withWitness(snapshot, witnessPeer.withView(Optional.of(witnessWithoutStore))));
     var behind = Optional.of(new SiteView.LeaseStoreReplicaView("", 7, 20_000, ""));
     SiteView fresh =
@@ -419,11 +413,7 @@ public class ServiceVerdictTest {
             .localView()
             .withLeaseStore(Optional.of(new SiteView.LeaseStoreReplicaView("", 9, 100, "")));
     assertVerdict(
-        "DEGRADED mysql.eraser.com no site to fail over to if all of site1 is lost"
-            + " (local standby: 10.1.0.2:3306); "
-            + "without site1 only 1 of 3 sites could vote: site3 is not participating in the "
-            + "lease store; writable at site1 (10.1.0.1) -> mpp ready mysql.eraser.com "
-            + "[no-failover-target]",
+        describeMissingQuorum("site3 is not participating in the lease store"),
         withWitness(
             snapshot.withLocalView(fresh),
             witnessPeer.withView(Optional.of(witnessWithoutStore.withLeaseStore(behind)))));
@@ -436,12 +426,16 @@ public class ServiceVerdictTest {
     var full =
         Optional.of(new SiteView.LeaseStoreReplicaView("site1", 7, 0, "has a disk that hangs"));
     assertVerdict(
-        "DEGRADED mysql.eraser.com no site to fail over to if all of site1 is lost"
-            + " (local standby: 10.1.0.2:3306); "
-            + "without site1 only 1 of 3 sites could vote: site3 has a disk that hangs; writable "
-            + "at site1 (10.1.0.1) -> mpp ready mysql.eraser.com [no-failover-target]",
+        describeMissingQuorum("site3 has a disk that hangs"),
         withWitness(
             snapshot, witnessPeer.withView(Optional.of(witnessWithoutStore.withLeaseStore(full)))));
+  }
+
+  private static String describeMissingQuorum(String cause) {
+    return "DEGRADED mysql.eraser.com "
+        + cause
+        + ", so site2 would have no quorum if site1 were lost; writable at site1 (10.1.0.1)"
+        + " -> restore the nodes or their links, which mpp list site shows [no-failover-target]";
   }
 
   private static ServiceVerdict evaluate(NodeSnapshot snapshot) {
@@ -530,7 +524,7 @@ public class ServiceVerdictTest {
         QuorumWarnings.explainWhyVoteIsNeeded(standby, SnapshotFixtures.NOW_NANOS));
     assertEquals(
         Optional.of(
-            "site2 would lose quorum and stop accepting writes; according to this node's mpp.yml, without site1 only 1 of 3 sites could vote: site3 cannot reach site2"),
+            "site2 would lose quorum and stop accepting writes, because site3 cannot reach site2"),
         QuorumWarnings.explainWhyVoteIsNeeded(
             withWitnessLink(standby, false), SnapshotFixtures.NOW_NANOS));
     assertEquals(
@@ -885,7 +879,7 @@ public class ServiceVerdictTest {
             activeWithCommitOutcome(CommitProbe.Outcome.FAILED, "the disk is full"), STANDBY));
     assertVerdict(
         "DEGRADED mysql.eraser.com 10.1.0.1:3306 at site1 is waiting for a semi-sync ACK; "
-            + "no writes complete at site1 (10.1.0.1); site2 ready to take over -> start the standby "
+            + "no writes complete at site1 (10.1.0.1) -> start the standby "
             + "server, or restart its replication [waiting-for-ack]",
         healthySnapshot(
             activeWithCommitOutcome(CommitProbe.Outcome.WAITS_FOR_REPLICA, "it waits"), STANDBY));
@@ -902,7 +896,7 @@ public class ServiceVerdictTest {
     var facts = behindOthers.facts().map(f -> f.withSemiSync(others));
     assertVerdict(
         "DEGRADED mysql.eraser.com 10.1.0.1:3306 at site1 is waiting for a semi-sync ACK; "
-            + "no writes complete at site1 (10.1.0.1); site2 ready to take over -> start the standby "
+            + "no writes complete at site1 (10.1.0.1) -> start the standby "
             + "server, or restart its replication [waiting-for-ack]",
         healthySnapshot(behindOthers.withFacts(facts), STANDBY));
   }
@@ -1198,7 +1192,7 @@ public class ServiceVerdictTest {
         SnapshotFixtures.withServiceChanges(
             healthySnapshot(), service -> service.withAddresses(singleSite)));
     assertVerdict(
-        "DEGRADED mysql.eraser.com no server to fail over to; no standby server is ready; "
+        "DEGRADED mysql.eraser.com the service has only one server, so there is no server to fail over to; "
             + "writable at site1 (10.1.0.1) -> mpp ready mysql.eraser.com [no-failover-target]",
         SnapshotFixtures.withServiceChanges(
             healthySnapshot(ACTIVE), service -> service.withAddresses(singleSite)));
@@ -1210,10 +1204,7 @@ public class ServiceVerdictTest {
         SnapshotFixtures.withServiceChanges(
             healthySnapshot(ACTIVE, STANDBY.withFacts(Optional.of(withBinlogGap))),
             service -> service.withAddresses(singleSite));
-    assertEquals( // Notifications and metrics use this value.
-        Optional.of("no standby server is ready"),
-        FailoverObstacles.explainNoFailoverTarget(
-            noStandby, noStandby.services().getFirst(), SnapshotFixtures.NOW_NANOS));
+    assertTrue(evaluate(noStandby).failover().isUnprotected());
     assertVerdict(
         "DEGRADED mysql.eraser.com 10.1.0.2:3306 at site1 has no usable binary log (applied"
             + " transactions are missing from the log: it was off); writable at site1 (10.1.0.1);"
@@ -1298,12 +1289,9 @@ public class ServiceVerdictTest {
                         addresses.getLast(),
                         addresses.getLast().withSite(SITE3))));
     assertEquals(
-        List.of(SITE3, second.site()),
-        StandbySites.findEligible(
-            snapshot,
-            snapshot.services().getFirst(),
-            Optional.of(snapshot.localView().site()),
-            SnapshotFixtures.NOW_NANOS));
+        List.of("site3", "site2"),
+        new ServiceEvidence(snapshot, snapshot.services().getFirst(), SnapshotFixtures.NOW_NANOS)
+            .failoverTargetNames(Optional.of(snapshot.localView().site())));
   }
 
   @Test
@@ -1318,7 +1306,7 @@ public class ServiceVerdictTest {
                 healthy.localView(), pool -> pool.withAlerts(failing))));
     assertVerdict(
         "DEGRADED mysql.eraser.com site2's service address is failing (refused); writable at "
-            + "site1 (10.1.0.1); site2 would take over only as a last resort -> repair it "
+            + "site1 (10.1.0.1); clients could not reach site2 after a failover -> repair it "
             + "[address-failing]",
         withSite2Pool(healthy, pool -> pool.withAlerts(failing)));
   }

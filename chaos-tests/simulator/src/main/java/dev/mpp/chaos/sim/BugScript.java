@@ -69,7 +69,8 @@ final class BugScript {
               script ->
                   new SimDurabilityFaults(script.world).restartActiveBeforeReplicas(script.active);
           case RESTART_WRITES_UNSEEN -> BugScript::writeAfterRestartDuringPause;
-          case UNKNOWN_IS_OUTAGE, STALE_PROMISE, NEEDLESS_UNKNOWN -> BugScript::isolateStandbySite;
+          case UNKNOWN_IS_OUTAGE, STALE_PROMISE, NEEDLESS_UNKNOWN, STALE_READINESS ->
+              BugScript::isolateStandbySite;
           case STALE_WRITER -> BugScript::crashSettledActive;
           case ENDLESS_WAIT -> BugScript::crashActiveAndStayPaused;
           default -> null;

@@ -4,6 +4,7 @@ import dev.mpp.chaos.sim.base.BugSelection;
 import dev.mpp.chaos.sim.base.InjectedBug;
 import dev.mpp.view.snapshot.NodeSnapshot;
 import dev.mpp.view.status.FailoverStatus;
+import dev.mpp.view.status.ReadinessReport;
 import dev.mpp.view.status.ServiceVerdict;
 import dev.mpp.view.status.WriteStatus;
 import java.util.List;
@@ -15,6 +16,7 @@ final class VerdictBugInjector {
   private final BugSelection bugs;
   private @Nullable WriteStatus firstWriter;
   private @Nullable FailoverStatus lastPromise;
+  private @Nullable ReadinessReport lastPositiveReport;
 
   VerdictBugInjector(BugSelection bugs) {
     this.bugs = bugs;
@@ -44,6 +46,13 @@ final class VerdictBugInjector {
       return withoutWriter(verdict, WriteStatus.State.UNKNOWN);
     }
     return verdict;
+  }
+
+  ReadinessReport distort(ReadinessReport report) {
+    if (bugs.isEnabled(InjectedBug.STALE_READINESS) && report.failover().isPossible()) {
+      lastPositiveReport = report;
+    }
+    return lastPositiveReport == null ? report : lastPositiveReport;
   }
 
   private static ServiceVerdict withoutWriter(ServiceVerdict verdict, WriteStatus.State state) {

@@ -2,12 +2,16 @@ package dev.mpp.chaos.sim;
 
 import dev.mpp.chaos.sim.base.BugSelection;
 import dev.mpp.chaos.sim.base.InjectedBug;
+import dev.mpp.core.diagnosis.FailoverPlan.FailoverRole;
 import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
+import dev.mpp.core.readiness.Readiness;
 import dev.mpp.view.snapshot.NodeSnapshot;
 import dev.mpp.view.status.FailoverStatus;
 import dev.mpp.view.status.OutageHistory;
+import dev.mpp.view.status.ReadinessEvaluator;
+import dev.mpp.view.status.ReadinessReport;
 import dev.mpp.view.status.ServiceVerdict;
 import dev.mpp.view.status.VerdictEvaluator;
 import dev.mpp.view.status.WriteStatus;
@@ -26,7 +30,8 @@ import java.util.Set;
  *   <li>say that clients cannot write while they can, or the reverse;
  *   <li>name the wrong writer, or promise a failover that would be refused;
  *   <li>tell the operator to wait for something that MPP does not do;
- *   <li>say "unknown" although it has a quorum and a fresh, successful poll of the writer.
+ *   <li>say "unknown" although it has a quorum and a fresh, successful poll of the writer;
+ *   <li>contradict its failover status in the status line, {@code mpp ready} or the alert.
  * </ul>
  *
  * <p>The checker draws no random numbers, schedules nothing and never ends a run, so it cannot hide
@@ -196,6 +201,7 @@ final class VerdictChecker {
     Optional<String> falsehood =
         checkWrites(node, verdict, writers)
             .or(() -> checkFailover(verdict))
+            .or(() -> checkReaders(verdict, snapshot))
             .or(() -> checkWaiting(past, verdict, nowNanos));
     if (falsehood.isPresent() && suspicion.isEmpty()) {
       String finding =
@@ -255,6 +261,53 @@ final class VerdictChecker {
                     .map(why -> "promises a failover to " + target + ", although " + why)
                     .stream())
         .findFirst();
+  }
+
+  /** Compares the other answers to "would a failover work?" with the failover status. */
+  private Optional<String> checkReaders(ServiceVerdict verdict, NodeSnapshot snapshot) {
+    FailoverStatus failover = verdict.failover();
+    boolean ready = failover.state() == FailoverStatus.State.READY;
+    boolean possible = ready || failover.state() == FailoverStatus.State.DOUBTFUL;
+    boolean writable = verdict.writes().state() == WriteStatus.State.WRITABLE;
+    boolean ok = verdict.level() == ServiceVerdict.Level.OK;
+    boolean namesReadyTarget =
+        verdict.text().clauses().stream()
+            .anyMatch(clause -> clause.endsWith(" ready to take over") && !clause.contains(" is "));
+    if ((ok && !possible) || (namesReadyTarget && !ready)) {
+      return Optional.of("promises more in the status line than in the failover status");
+    }
+    // The metric mpp_service_without_standby and the notification report this value.
+    boolean managed = failover.kind() != FailoverStatus.Kind.UNMANAGED;
+    if (writable
+        && failover.isUnprotected()
+            != (managed && failover.state() == FailoverStatus.State.NOT_READY)) {
+      return Optional.of("contradicts its failover status in the alert");
+    }
+    ReadinessReport report =
+        bugInjector.distort(
+            ReadinessEvaluator.evaluate(
+                snapshot,
+                snapshot.service(service),
+                Readiness.UNKNOWN,
+                verdict,
+                snapshot.takenAtNanos()));
+    List<String> next =
+        report.sites().stream()
+            .filter(site -> site.role() == FailoverRole.NEXT)
+            .map(site -> site.site().name())
+            .toList();
+    boolean betweenSites = writable && managed && snapshot.service(service).addresses().size() > 1;
+    boolean agrees =
+        report.failover().isPossible() == possible
+            && (!report.isReady() || (ready && ok))
+            && (!betweenSites
+                || report.activeSite().isEmpty()
+                || next.equals(failover.targets().stream().limit(1).toList()));
+    return agrees
+        ? Optional.empty()
+        : Optional.of(
+            "contradicts its status in mpp ready (%s; next: %s)"
+                .formatted(String.join("; ", report.summary()), next));
   }
 
   private Optional<String> checkWaiting(NodeHistory past, ServiceVerdict verdict, long nowNanos) {

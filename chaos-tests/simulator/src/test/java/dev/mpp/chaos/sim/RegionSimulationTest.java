@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.chaos.sim.base.BugSelection;
 import dev.mpp.chaos.sim.base.Feature;
 import dev.mpp.chaos.sim.base.SimDeployment;
-import dev.mpp.core.diagnosis.FailoverPlan;
 import dev.mpp.core.readiness.Readiness;
 import dev.mpp.view.snapshot.NodeSnapshot;
 import dev.mpp.view.status.OutageHistory;
@@ -21,8 +20,6 @@ import dev.mpp.view.status.VerdictEvaluator;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
-import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -89,27 +86,14 @@ final class RegionSimulationTest {
   }
 
   private String readinessSummary() {
-    var settings =
-        new FailoverPlan.PlanSettings(
-            service.name,
-            world.members,
-            service.pools.keySet(),
-            true,
-            world.deployment.timing(),
-            3 * SECOND_NANOS,
-            OptionalLong.empty(),
-            Optional.empty(),
-            OptionalLong.empty(),
-            Set.of(),
-            OptionalLong.empty());
     NodeSnapshot snapshot = snapshot();
     return String.join(
         "; ",
         ReadinessEvaluator.evaluate(
                 snapshot,
-                settings,
+                snapshot.service(service.name),
                 Readiness.UNKNOWN,
-                new OutageHistory(_ -> {}),
+                verdict(),
                 snapshot.takenAtNanos())
             .summary());
   }

@@ -49,8 +49,8 @@ record ScenarioConfig(List<MppConfig> bySite, int dataSites, int serversPerSite)
   /**
    * Writes and loads the file.
    *
-   * @param options {@code KEY=VALUE} for {@code sites}, {@code servers}, {@code mode}, or a key of
-   *     the service
+   * @param options {@code KEY=VALUE} for {@code sites}, {@code servers}, {@code mode}, {@code
+   *     paths}, or a key of the service
    */
   static ScenarioConfig load(Path directory, List<String> options)
       throws IOException, ConfigException {
@@ -64,6 +64,8 @@ record ScenarioConfig(List<MppConfig> bySite, int dataSites, int serversPerSite)
     String mode =
         Objects.requireNonNullElse(keys.remove("mode"), dataSites == 1 ? "solo" : "quorum");
 
+    boolean hasPaths = mode.equals("pair") && !"none".equals(keys.remove("paths"));
+
     List<String> names = new ArrayList<>();
     var sites = new StringJoiner(", ");
     var checkpoints = new StringJoiner(", ");
@@ -71,8 +73,7 @@ record ScenarioConfig(List<MppConfig> bySite, int dataSites, int serversPerSite)
     for (int n = 1; n <= dataSites; n++) {
       names.add("site" + n);
       int priority = n == 1 || dataSites > 2 ? 100 : 50;
-      String paths =
-          mode.equals("pair") ? ", independent-paths: [\"simple:198.51.100." + n + ":443\"]" : "";
+      String paths = hasPaths ? ", independent-paths: [\"simple:198.51.100." + n + ":443\"]" : "";
       sites.add(
           "{name: site%d, address: 127.0.%1$d.1, priority: %d%s}".formatted(n, priority, paths));
       checkpoints.add("{site: site%d, probes: [\"%s\"]}".formatted(n, SimUplinks.EXTERNAL));

@@ -5,10 +5,13 @@ import dev.mpp.core.event.SiteMaintenanceRegistry;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.SiteMaintenance;
+import dev.mpp.core.model.BlockingFact;
 import dev.mpp.core.model.ConsistencyRisk;
+import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
+import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServerType;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.WriteLoss;
@@ -213,6 +216,46 @@ public final class EligibilityRule {
     }
   }
 
+  /**
+   * Applies the rule to one server, if {@link #collectBlockers} does not tell whether that server
+   * would take over in an outage.
+   *
+   * @param siteIsActive whether another server of this site is ACTIVE
+   * @return empty unless the server is a replica at the ACTIVE site, or has just recovered
+   */
+  public Optional<List<PromotionBlocker>> assessServer(
+      PoolState.Server poolServer, boolean siteIsActive, long nowNanos) {
+    LocalServerState server = localPool.localServer(poolServer);
+    boolean recovered = isAwaitingPollAfterRecovery(poolServer, server);
+    if (poolServer.state() == ServerState.ACTIVE || !(siteIsActive || recovered)) {
+      return Optional.empty();
+    }
+    boolean admitted = server.isAdmitted(poolServer) && poolServer.isLastPollHealthy();
+    if (!(poolServer.isCandidate() || admitted || recovered)
+        || !poolServer.allowsPromotion()
+        || server.polls.facts().isEmpty()) {
+      return Optional.of(List.of(ServerBlockers.of(topology, localPool, poolServer)));
+    }
+    BlockerCollector blockers = new BlockerCollector();
+    checkCandidateServer(server, nowNanos, blockers);
+    if (siteIsActive) {
+      // The promotion fetches the transactions that this server lacks.
+      checkConsistencyRisks(server, nowNanos, blockers);
+    } else {
+      checkDataCompleteness(server, nowNanos, blockers);
+    }
+    return Optional.of(blockers.toList());
+  }
+
+  /** A recovery resets a healthy replica to UNKNOWN, and its next poll makes it STANDBY. */
+  private static boolean isAwaitingPollAfterRecovery(
+      PoolState.Server poolServer, LocalServerState server) {
+    return poolServer.state() == ServerState.UNKNOWN
+        && server.polls.pollFailure() == null
+        && server.health.diagnosis().equals(HealthCause.NONE)
+        && server.polls.facts().filter(ServerFacts::isReplicating).isPresent();
+  }
+
   private PromotionBlocker holdDownBlocker(ServerAddress server) {
     return new PromotionBlocker(
         PromotionBlocker.Kind.HOLD_DOWN,
@@ -282,14 +325,7 @@ public final class EligibilityRule {
               : "MPP leaves the server unchanged until it has contacted the other sites: mpp"
                   + " list site");
     }
-    if (facts.vitals().login().refused()) {
-      String problem = facts.vitals().login().problem();
-      blockers.addIneligibleServer(
-          address,
-          () ->
-              address + " cannot be promoted, because MPP cannot open a new connection: " + problem,
-          "fix the cause; MPP retries within seconds");
-    }
+    BlockingFact.findIn(facts).forEach(fact -> blockers.add(fact.toBlocker(address)));
     // Checked after the login, because the dead-man switch cannot be observed without a session.
     if (!facts.deadManWorking()
         && nowNanos < candidate.polls.lastSeenDownAtNanos() + FIRST_DEAD_MAN_RUN_NANOS) {

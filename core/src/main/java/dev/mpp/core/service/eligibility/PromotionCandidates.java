@@ -4,6 +4,7 @@ import dev.mpp.core.event.StepContext;
 import dev.mpp.core.event.SuccessorRanking;
 import dev.mpp.core.event.SuccessorRanking.Drawbacks;
 import dev.mpp.core.lease.LeaseClock;
+import dev.mpp.core.model.BlockingFact;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.RelayLogId;
 import dev.mpp.core.model.ServerAddress;
@@ -196,7 +197,7 @@ public final class PromotionCandidates {
                 && writeEvidence.isRelayLogIntact(substitute)))
         && facts.isReadOnly()
         && facts.deadManWorking()
-        && !facts.vitals().login().refused()
+        && BlockingFact.findIn(facts).isEmpty()
         && !substitute.polls.isIncompleteSource()
         && substitute.persistentCause().equals(HealthCause.NONE);
   }

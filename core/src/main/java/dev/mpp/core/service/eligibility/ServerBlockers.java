@@ -23,16 +23,18 @@ public final class ServerBlockers {
 
   /** Returns one blocker per server, in promotion order. */
   public static List<PromotionBlocker> of(ServiceTopology topology, LocalPoolState localPool) {
-    boolean onlyPinned = localPool.pool().hasPinnedServer();
     return localPool.pool().byPriority().stream()
-        .map(
-            poolServer ->
-                blockerFor(
-                    topology.localSite(),
-                    poolServer,
-                    localPool.localServer(poolServer),
-                    onlyPinned))
+        .map(poolServer -> of(topology, localPool, poolServer))
         .toList();
+  }
+
+  static PromotionBlocker of(
+      ServiceTopology topology, LocalPoolState localPool, PoolState.Server poolServer) {
+    return blockerFor(
+        topology.localSite(),
+        poolServer,
+        localPool.localServer(poolServer),
+        localPool.pool().hasPinnedServer());
   }
 
   /** Returns the reasons why local servers cannot be promoted, separated by semicolons. */

@@ -3,13 +3,14 @@ package dev.mpp.core.service.health;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.lease.LeaseClock;
+import dev.mpp.core.model.BlockingFact;
 import dev.mpp.core.model.CommitProbe;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.PollFailure;
+import dev.mpp.core.model.PromotionPurpose;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerState;
-import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.pool.PollResult;
 import dev.mpp.core.pool.PoolEvent;
 import dev.mpp.core.service.eligibility.PromotionCandidates;
@@ -125,11 +126,11 @@ public final class StallFailoverController {
             && candidate != active
             && candidate.unwritableReason().isEmpty()
             && candidate.deadMan.isWorking()
-            && !candidate.polls.requireFacts().vitals().login().refused())
+            && BlockingFact.findIn(candidate.polls.requireFacts()).isEmpty())
         || topology
             .otherSites()
             .flatMap(site -> directory.peerPool(site, step).stream())
-            .anyMatch(PoolView::isReadyInOutage);
+            .anyMatch(pool -> pool.blockersFor(PromotionPurpose.OUTAGE).isEmpty());
   }
 
   private void failServer(LocalServerState active, StepContext step) {

@@ -203,10 +203,13 @@ public final class ServiceViewBuilder {
       LocalServerState local = localPool.localServer(server);
       ServerView view =
           local.toView(server, skippedPolls.getOrDefault(server.address(), 0L), override);
-      servers.add(
-          isAwaitingRecovery(local, view)
-              ? view.withCause(describeRecovery(local, nowNanos))
-              : view);
+      if (isAwaitingRecovery(local, view)) {
+        view = view.withCause(describeRecovery(local, nowNanos));
+      }
+      var blockers =
+          eligibilityRule.assessServer(
+              server, decision.role() instanceof ServiceRole.Active, nowNanos);
+      servers.add(blockers.isPresent() ? view.withBlockers(blockers) : view);
     }
     boolean isolated = isolation.failsPool(nowNanos);
     String reason =

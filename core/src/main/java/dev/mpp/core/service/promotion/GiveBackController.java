@@ -5,6 +5,7 @@ import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.SwitchoverEntry;
+import dev.mpp.core.model.BlockingFact;
 import dev.mpp.core.model.FailoverPhase;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
@@ -252,7 +253,7 @@ public final class GiveBackController {
     return history.hasRestarted()
         && localPool.promotionCandidates().contains(server)
         && facts.deadManWorking()
-        && !facts.vitals().login().refused()
+        && BlockingFact.findIn(facts).isEmpty()
         && server.unwritableReason().isEmpty();
   }
 

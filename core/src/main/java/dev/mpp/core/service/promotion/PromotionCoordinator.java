@@ -10,10 +10,10 @@ import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.HealthCause;
+import dev.mpp.core.model.PromotionPurpose;
 import dev.mpp.core.model.RelayLogId;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.SiteId;
-import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.pool.PoolEvent;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.service.consistency.ConsistencyRiskTracker;
@@ -293,7 +293,10 @@ public final class PromotionCoordinator implements FenceListener {
             .excludeHarmless(
                 current.executed().get().union(server.polls.requireFacts().executed()));
     SiteId site = lease.entry().lastActiveSite().orElseThrow();
-    if (directory.peerPool(site, step).filter(PoolView::isReadyIfInSync).isEmpty()) {
+    if (directory
+        .peerPool(site, step)
+        .filter(pool -> pool.blockersFor(PromotionPurpose.GIVE_BACK).isEmpty())
+        .isEmpty()) {
       return; // That site would not claim, and this site no longer could.
     }
     for (ServerObservation other : directory.observationsAt(site, step)) {

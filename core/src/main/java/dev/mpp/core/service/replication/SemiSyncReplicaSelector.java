@@ -6,7 +6,9 @@ import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteMaintenanceRegistry;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.lease.LeaseClock;
+import dev.mpp.core.model.BlockingFact;
 import dev.mpp.core.model.PollFailure;
+import dev.mpp.core.model.PromotionPurpose;
 import dev.mpp.core.model.QuorumConnectivity;
 import dev.mpp.core.model.RelayLogId;
 import dev.mpp.core.model.ServerAddress;
@@ -560,8 +562,12 @@ public final class SemiSyncReplicaSelector {
             && replica.facts().filter(SemiSyncReplicaSelector::canBePromoted).isPresent()
             && directory
                 .peerPool(replica.site(), step)
-                .filter(pool -> pool.canPromote(replica.address()))
-                .isPresent();
+                .filter(pool -> pool.blockersFor(PromotionPurpose.SEMI_SYNC_REPLICA).isEmpty())
+                .stream()
+                .flatMap(pool -> pool.servers().stream())
+                .filter(server -> server.address().equals(replica.address()))
+                .anyMatch(
+                    server -> server.blockersFor(PromotionPurpose.SEMI_SYNC_REPLICA).isEmpty());
     boolean isSwitchoverTarget =
         !replica.admitted()
             && lease
@@ -591,7 +597,7 @@ public final class SemiSyncReplicaSelector {
   private static boolean canBePromoted(ServerFacts facts) {
     return facts.deadManWorking()
         && facts.vitals().unwritableReason().isEmpty()
-        && !facts.vitals().login().refused();
+        && BlockingFact.findIn(facts).isEmpty();
   }
 
   private SemiSyncBackoff backoffFor(Object serverOrSite) {

@@ -12,6 +12,7 @@ import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.model.ApplyBacklog;
 import dev.mpp.core.model.PromotionBlocker;
+import dev.mpp.core.model.PromotionPurpose;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServiceName;
@@ -693,11 +694,17 @@ public final class RoleDecider {
     for (SiteId peer : topology.otherSites().toList()) {
       directory
           .peerPool(peer, step)
-          .filter(pool -> pool.competesForLease() || (firstEpoch && starting))
+          .filter(
+              pool ->
+                  pool.blockersFor(PromotionPurpose.LEASE_RANKING).isEmpty()
+                      || (firstEpoch && starting))
           .ifPresent(
               pool -> {
                 // Assume equal progress until the site reports its own.
-                long progress = pool.competesForLease() ? pool.progress() : eligibility.progress();
+                long progress =
+                    pool.blockersFor(PromotionPurpose.LEASE_RANKING).isEmpty()
+                        ? pool.progress()
+                        : eligibility.progress();
                 standings.put(peer, Standing.of(pool).withProgress(progress));
               });
     }

@@ -196,7 +196,8 @@ public final class LocalServerState {
             health.diagnosis(),
             polls.holderViewBeforePoll(),
             backlog.current(),
-            isAdmitted(poolServer));
+            isAdmitted(poolServer),
+            Optional.empty());
     ServerView last = cachedView;
     if (last != null && last.equals(next)) {
       return last;

@@ -5,9 +5,9 @@ import dev.mpp.core.event.StepContext;
 import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.OperatorResult;
+import dev.mpp.core.model.PromotionPurpose;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.SiteId;
-import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.pool.PollResult;
 import dev.mpp.core.pool.PoolEvent;
 import dev.mpp.core.pool.PoolState;
@@ -203,7 +203,7 @@ public final class PlannedStopController {
             || topology
                 .otherSites()
                 .flatMap(site -> directory.peerPool(site, step).stream())
-                .anyMatch(PoolView::isReadyInOutage));
+                .anyMatch(pool -> pool.blockersFor(PromotionPurpose.OUTAGE).isEmpty()));
   }
 
   /** Makes the server ineligible at once. Its later polls keep failing, and it is fenced. */

@@ -15,6 +15,7 @@ import dev.mpp.core.lease.SiteMaintenance;
 import dev.mpp.core.lease.SwitchoverEntry;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.NetworkAlert;
+import dev.mpp.core.model.PromotionPurpose;
 import dev.mpp.core.model.SemiSyncAckMode;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerState;
@@ -948,7 +949,7 @@ public final class SwitchoverController {
             .filter(
                 view ->
                     view.eligible()
-                        || (view.isReadyIfAssigned()
+                        || (view.blockersFor(PromotionPurpose.SWITCHOVER).isEmpty()
                             && replicaSelector.wouldAssignAtSite(site, step)))
             .isPresent();
   }

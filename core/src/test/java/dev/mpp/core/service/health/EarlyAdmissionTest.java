@@ -11,6 +11,7 @@ import dev.mpp.core.fixture.FactsBuilder;
 import dev.mpp.core.fixture.SiteFixtures;
 import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.PromotionBlocker.Kind;
+import dev.mpp.core.model.PromotionPurpose;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.core.settings.SiteSettings;
@@ -73,12 +74,12 @@ final class EarlyAdmissionTest extends ControllerFixture {
   void reportsOutageReadinessOnlyWhenInSyncAndNeverEligibility() {
     failStandby(true);
     pollForSeconds(2, replica(POSITION).acknowledging());
-    assertFalse(view().isReadyInOutage());
+    assertFalse(view().blockersFor(PromotionPurpose.OUTAGE).isEmpty());
     setInSyncSitesAsB(A, B);
     pollForSeconds(1, replica(POSITION).acknowledging());
     assertEquals(List.of(Kind.LEASE_HELD, Kind.HOLD_DOWN), blockerKinds());
-    assertTrue(view().isReadyInOutage());
-    assertFalse(view().eligible() || view().isReadyIfAssigned());
+    assertTrue(view().blockersFor(PromotionPurpose.OUTAGE).isEmpty());
+    assertFalse(view().eligible() || view().blockersFor(PromotionPurpose.SWITCHOVER).isEmpty());
   }
 
   @Test

@@ -19,6 +19,7 @@ import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.model.DataDeclaration;
 import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.PromotionBlocker;
+import dev.mpp.core.model.PromotionPurpose;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.pair.PairSnapshot;
@@ -78,7 +79,7 @@ final class PairModeControllerTest extends ControllerFixture {
         PromotionBlocker.LEASE_STORE_PORT_REMEDY,
         blocker(PromotionBlocker.Kind.NO_QUORUM).remedy());
     assertTrue(
-        view().competesForLease(),
+        view().blockersFor(PromotionPurpose.LEASE_RANKING).isEmpty(),
         "it has the most data, so it ranks first when the lease store is back");
   }
 

@@ -25,6 +25,7 @@ import dev.mpp.core.lease.SiteMaintenance;
 import dev.mpp.core.lease.SwitchoverEntry;
 import dev.mpp.core.lease.SwitchoverEntryBuilder;
 import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.model.PromotionPurpose;
 import dev.mpp.core.model.SemiSyncStatus;
 import dev.mpp.core.model.SemiSyncStatusBuilder;
 import dev.mpp.core.model.ServerActivity;
@@ -344,7 +345,8 @@ final class SwitchoverTest extends ControllerFixture {
     poll(stopped());
     assertFalse(takeClaim());
     assertTrue(
-        view().isReadyIfInSync(), "a target that cannot open its server gives the list back");
+        view().blockersFor(PromotionPurpose.GIVE_BACK).isEmpty(),
+        "a target that cannot open its server gives the list back");
     tick(800);
     poll(stopped());
     tick(400);

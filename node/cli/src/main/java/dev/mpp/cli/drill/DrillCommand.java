@@ -164,7 +164,9 @@ public final class DrillCommand extends Subcommand.WithAudit {
               + " is a Galera cluster, which mpp drill does not support: test it with mpp switchover");
     }
     Optional<String> standbySite = failoverTarget(before);
-    if (!before.getFailoverPossible() || standbySite.isEmpty()) {
+    if (!before.getFailoverPossible()
+        || !before.getSiteLossLimit().isEmpty()
+        || standbySite.isEmpty()) {
       throw CliFailure.refused(
           "cannot start the drill: %s (mpp ready %s)".formatted(before.getSummary(), name));
     }

@@ -7,6 +7,7 @@ import dev.mpp.cli.client.OperatorClient;
 import dev.mpp.cli.client.OperatorRequests;
 import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.HoldPurpose;
+import dev.mpp.core.model.PromotionPurpose;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServiceName;
@@ -302,7 +303,8 @@ final class PoolChange {
    * Warns if either remains unavailable.
    */
   void awaitFailoverTarget() {
-    if (listServers().stream().anyMatch(ServerView::isReadyStandby)) {
+    if (listServers().stream()
+        .anyMatch(other -> other.blockersFor(PromotionPurpose.SWITCHOVER).isEmpty())) {
       PrintWriter out = cli.terminal().out();
       cli.terminal()
           .progress()

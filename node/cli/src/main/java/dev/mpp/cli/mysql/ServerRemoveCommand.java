@@ -4,6 +4,7 @@ import dev.mpp.cli.client.AuditOptions;
 import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.core.model.HoldPurpose;
+import dev.mpp.core.model.PromotionPurpose;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerState;
@@ -146,7 +147,7 @@ public final class ServerRemoveCommand extends DirectSqlCommand {
   }
 
   private static boolean isWorkingStandby(ServerView view) {
-    return view.isReadyStandby()
+    return view.blockersFor(PromotionPurpose.SWITCHOVER).isEmpty()
         && view.pollFailure().isEmpty()
         && view.facts().filter(ServerFacts::isReplicating).isPresent();
   }

@@ -28,6 +28,7 @@ import dev.mpp.proto.v1.ServiceReadiness;
 import dev.mpp.proto.v1.Severity;
 import dev.mpp.proto.v1.SiteForecast;
 import dev.mpp.proto.v1.SiteReadiness;
+import dev.mpp.proto.v1.Verdict;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -105,7 +106,8 @@ public final class ReadinessCommands {
           saved. They do not affect the exit status.
 
           Exit status: 0 ready, even if partly checked; 4 a failover would work, but the status is not OK, a server differs or was not \
-          compared, or one of the sites could not take over; 1 a failover would not work, or \
+          compared, one of the sites could not take over, or the topology cannot survive the loss \
+          of a whole site; 1 a failover would not work, the node cannot tell, or \
           refused; 2 usage error; 3 \
           no node can be reached.
 
@@ -303,8 +305,12 @@ public final class ReadinessCommands {
       if (s.getObserved()) {
         return "OBSERVING";
       }
-      if (s.getReady()) {
-        return s.getSkippedChecksCount() == 0 ? "READY" : "READY, PARTLY CHECKED";
+      if (s.getReady() || s.getReadyForServerFailure()) {
+        return (s.getReady() ? "READY" : "READY, EXCEPT FOR THE LOSS OF THE SITE")
+            + (s.getSkippedChecksCount() == 0 ? "" : ", PARTLY CHECKED");
+      }
+      if (s.hasFailover() && s.getFailover().getState() == Verdict.Failover.State.UNKNOWN) {
+        return "UNKNOWN";
       }
       return s.getFailoverPossible() ? "FAILOVER POSSIBLE, WITH WARNINGS" : "NOT READY";
     }
@@ -313,7 +319,10 @@ public final class ReadinessCommands {
       String verdict =
           switch (site.getRole()) {
             case FAILOVER_ROLE_ACTIVE -> "is ACTIVE, on " + s.getActiveServer();
-            case FAILOVER_ROLE_NEXT -> "would take over" + formatFindingCount(site);
+            case FAILOVER_ROLE_NEXT ->
+                "would take over"
+                    + (s.getSiteLossLimit().isEmpty() ? "" : " from a failed server")
+                    + formatFindingCount(site);
             case FAILOVER_ROLE_STANDBY ->
                 "could take over"
                     + (!s.getFailoverPossible()

@@ -184,7 +184,7 @@ class GaleraIT {
       mpp.startNode(site, "--bootstrap");
     }
     mpp.awaitStatus(HEALTHY);
-    mpp.run(1, "ready").assertExit(0);
+    mpp.run(1, "ready").assertExit(sites == 1 ? 4 : 0).assertOutContains(": READY");
   }
 
   private void changeWriterRange(String from, String to) throws IOException {

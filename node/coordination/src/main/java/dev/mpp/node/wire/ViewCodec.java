@@ -522,7 +522,9 @@ public final class ViewCodec {
     builder
         .setSeenViewIncarnation(server.afterView().incarnation())
         .setSeenViewSequence(server.afterView().sequence())
-        .setAdmitted(server.admitted());
+        .setAdmitted(server.admitted())
+        .setAssessed(server.blockers().isPresent());
+    server.blockers().orElse(List.of()).forEach(blocker -> builder.addBlockers(encode(blocker)));
     if (!server.backlog().equals(ApplyBacklog.UNREPORTED)) {
       builder.setBacklog(encode(server.backlog()));
     }
@@ -546,7 +548,10 @@ public final class ViewCodec {
         CAUSE.decode(server.getCause()).withDetail(server.getCauseDetail()),
         new SiteView.ViewId(server.getSeenViewIncarnation(), server.getSeenViewSequence()),
         decode(server.getBacklog()),
-        server.getAdmitted());
+        server.getAdmitted(),
+        server.getAssessed()
+            ? Optional.of(server.getBlockersList().stream().map(ViewCodec::decode).toList())
+            : Optional.empty());
   }
 
   private static dev.mpp.proto.v1.ApplyBacklog encode(ApplyBacklog backlog) {

@@ -14,10 +14,11 @@ import dev.mpp.node.api.control.NodeControl.MemberChange;
 import dev.mpp.proto.v1.OperatorRequest;
 import dev.mpp.view.snapshot.NodeSnapshot;
 import dev.mpp.view.snapshot.NodeSnapshotBuilder;
-import dev.mpp.view.status.FailoverObstacles;
+import dev.mpp.view.status.FailoverStatus;
 import dev.mpp.view.status.FailoverTargets;
 import dev.mpp.view.status.PendingSwitchover;
 import dev.mpp.view.status.QuorumWarnings;
+import dev.mpp.view.status.VerdictEvaluator;
 import dev.mpp.view.status.WorkInProgress;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -217,12 +218,14 @@ final class SiteCommands {
     if (request.dryRun()) {
       request
           .servicesActiveAt(snapshot.localView().site())
-          .flatMap(
-              s ->
-                  FailoverObstacles.explainNoFailoverTarget(snapshot, s, request.startNanos())
-                      .map(explanation -> s.name() + ": " + explanation)
-                      .stream())
-          .forEach(warnings);
+          .forEach(
+              s -> {
+                FailoverStatus failover =
+                    VerdictEvaluator.assessFailover(snapshot, s, request.startNanos());
+                if (failover.isUnprotected()) {
+                  warnings.accept(s.name() + ": " + failover.description());
+                }
+              });
       QuorumWarnings.explainEffectsOfStop(snapshot, request.startNanos()).forEach(warnings);
     }
     return submitter.submit(

@@ -37,7 +37,6 @@ import dev.mpp.view.snapshot.NodeSnapshot.Service;
 import dev.mpp.view.status.BlockerEvaluator;
 import dev.mpp.view.status.BlockerReport;
 import dev.mpp.view.status.FailoverForecast;
-import dev.mpp.view.status.FailoverObstacles;
 import dev.mpp.view.status.FailoverPrediction;
 import dev.mpp.view.status.FailoverStatus;
 import dev.mpp.view.status.PendingSwitchover;
@@ -170,6 +169,7 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
   private ServiceStatus serviceStatus(Service service) {
     LeaseEntry entry = service.entry();
     Readiness readiness = evaluateReadiness(service.name());
+    ServiceVerdict verdict = evaluateVerdict(service, readiness);
     var builder =
         ServiceStatus.newBuilder()
             .setService(service.name().name())
@@ -188,9 +188,9 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
                     : "")
             .setLastDecision(service.summary())
             .setNoFailoverTargetReason(
-                FailoverObstacles.explainNoFailoverTarget(snapshot, service, nowNanos).orElse(""))
+                verdict.failover().isUnprotected() ? verdict.failover().cause() : "")
             .setDriftSummary(readiness.summarizeAdvice());
-    builder.setVerdict(encodeVerdict(service, readiness));
+    builder.setVerdict(encodeVerdict(service, verdict));
     entry
         .paused()
         .ifPresent(
@@ -254,9 +254,12 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
     return builder.build();
   }
 
-  private Verdict encodeVerdict(Service service, Readiness readiness) {
-    ServiceVerdict verdict =
-        VerdictEvaluator.evaluate(snapshot, service, control.outageHistory(), readiness, nowNanos);
+  private ServiceVerdict evaluateVerdict(Service service, Readiness readiness) {
+    return VerdictEvaluator.evaluate(
+        snapshot, service, control.outageHistory(), readiness, nowNanos);
+  }
+
+  private Verdict encodeVerdict(Service service, ServiceVerdict verdict) {
     if (control.isFailsafeConfigured(service.name())) {
       verdict = verdict.withFailsafeReadiness(FailsafeCondition.of(snapshot, service, nowNanos));
     }
@@ -512,7 +515,7 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
     Readiness readiness = evaluateReadiness(name);
     ReadinessReport report =
         ReadinessEvaluator.evaluate(
-            snapshot, control.failoverSettings(name), readiness, control.outageHistory(), nowNanos);
+            snapshot, service, readiness, evaluateVerdict(service, readiness), nowNanos);
     ServiceReadiness.Builder builder =
         ServiceReadiness.newBuilder()
             .setService(name.name())
@@ -521,10 +524,13 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
                   case FAILOVER -> false;
                   case CLUSTER -> true;
                 })
-            .setFailoverPossible(report.failoverPossible())
+            .setFailover(encodeFailover(report.failover()))
+            .setFailoverPossible(report.failover().isPossible())
+            .setSiteLossLimit(report.failover().siteLossLimit())
+            .setReadyForServerFailure(report.withoutWarnings() && !report.isReady())
             .setObserved(snapshot.isObserveOnly(service))
             .addAllSkippedChecks(readiness.skippedChecks().stream().map(CheckId::name).toList())
-            .setReady(report.ready())
+            .setReady(report.isReady())
             .setSummary(Clauses.join(report.summary()))
             .setActiveSite(siteNameOrEmpty(report.activeSite()));
     readiness.activeFindings().forEach(f -> builder.addActiveFindings(ViewCodec.encode(f)));

@@ -116,6 +116,11 @@ public record HealthSource(
                     "mpp_service_writes_evidence_age_seconds",
                     "Age of the evidence for mpp_service_writes; absent if there has been none",
                     millis / 1e3));
+    samples.booleanGauge(
+        "mpp_service_without_standby",
+        "1 while no other site can take over; in a single-site deployment, while no"
+            + " other server can",
+        verdict.failover().isUnprotected());
     samples.gauge(
         "mpp_service_failover",
         "Whether a failover would work: 0 unknown to this node, 1 yes, 2 doubtful, 3 no",

@@ -17,7 +17,6 @@ import dev.mpp.node.metrics.MetricSamples;
 import dev.mpp.view.snapshot.FailsafeCondition;
 import dev.mpp.view.snapshot.NodeSnapshot;
 import dev.mpp.view.snapshot.WriterEvidence;
-import dev.mpp.view.status.FailoverObstacles;
 import dev.mpp.view.status.FailoverPrediction;
 import io.prometheus.metrics.instrumentation.jvm.JvmMemoryMetrics;
 import io.prometheus.metrics.instrumentation.jvm.ProcessMetrics;
@@ -190,11 +189,6 @@ public final class NodeMetrics {
         "mpp_service_lease_left_seconds",
         "Remaining lease time as seen by this node; absent when no site holds the lease",
         leaseEndNanos == Long.MIN_VALUE ? ABSENT : (leaseEndNanos - nowNanos) / 1e9);
-    samples.booleanGauge(
-        "mpp_service_without_standby",
-        "1 while no other site can take over; in a single-site deployment, while no"
-            + " other server can",
-        FailoverObstacles.explainNoFailoverTarget(s, v, nowNanos).isPresent());
     FailoverPrediction.of(s, v, nowNanos).stream()
         .flatMapToLong(prediction -> prediction.millis().stream())
         .forEach(

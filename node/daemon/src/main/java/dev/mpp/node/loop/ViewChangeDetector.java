@@ -1,6 +1,7 @@
 package dev.mpp.node.loop;
 
 import dev.mpp.core.model.ClusterView;
+import dev.mpp.core.model.PromotionPurpose;
 import dev.mpp.core.model.ReplicationStatus;
 import dev.mpp.core.model.RouterReport;
 import dev.mpp.core.model.SemiSyncStatus;
@@ -72,7 +73,8 @@ final class ViewChangeDetector {
   static boolean samePool(PoolView a, PoolView b) {
     return a.status() == b.status()
         && a.eligible() == b.eligible()
-        && a.isReadyInOutage() == b.isReadyInOutage()
+        && a.blockersFor(PromotionPurpose.OUTAGE).isEmpty()
+            == b.blockersFor(PromotionPurpose.OUTAGE).isEmpty()
         && a.phase() == b.phase()
         && a.failoverPhase().equals(b.failoverPhase())
         && (b.phase() == SwitchoverPhase.NONE
@@ -93,6 +95,7 @@ final class ViewChangeDetector {
   private static boolean sameServer(ServerView a, ServerView b) {
     return a.state() == b.state()
         && a.admitted() == b.admitted()
+        && a.blockers().map(List::isEmpty).equals(b.blockers().map(List::isEmpty))
         && a.status() == b.status()
         && a.override().equals(b.override())
         && a.address().equals(b.address())

@@ -21,7 +21,7 @@ import dev.mpp.node.config.NotifyConfig.Target;
 import dev.mpp.node.notify.Notification.Topic;
 import dev.mpp.view.snapshot.FailsafeCondition;
 import dev.mpp.view.snapshot.NodeSnapshot;
-import dev.mpp.view.status.FailoverObstacles;
+import dev.mpp.view.status.FailoverStatus;
 import dev.mpp.view.status.Outage;
 import dev.mpp.view.status.OutageHistory;
 import dev.mpp.view.status.RecentRevert;
@@ -726,22 +726,10 @@ final class NotificationPlanner {
       return List.of(writable);
     }
     String blockers = Readiness.Blocker.describe(readiness.blockers());
-    String subject = "no-failover-target/" + name;
-    String noTargetText = name + " has no site to fail over to: " + verdict.toSingleLine();
     List<Condition> conditions =
         new ArrayList<>(
             List.of(
                 writable,
-                new Condition(
-                    new Topic(
-                        subject,
-                        Event.NO_FAILOVER_TARGET,
-                        Optional.of(name),
-                        senderSites,
-                        "mpp ready " + name),
-                    FailoverObstacles.explainNoFailoverTarget(snapshot, service, nowNanos)
-                        .map(why -> noTargetText),
-                    name + " has a site to fail over to again"),
                 new Condition(
                     new Topic(
                         "not-ready/" + name,
@@ -753,6 +741,21 @@ final class NotificationPlanner {
                         ? Optional.empty()
                         : Optional.of(name + " fails a readiness check: " + blockers),
                     name + " no longer fails a readiness check")));
+    FailoverStatus failover = verdict.failover();
+    if (failover.isUnprotected() || failover.isPossible()) {
+
+      conditions.add(
+          new Condition(
+              new Topic(
+                  "no-failover-target/" + name,
+                  Event.NO_FAILOVER_TARGET,
+                  Optional.of(name),
+                  senderSites,
+                  "mpp ready " + name),
+              Optional.of(name + " cannot fail over: " + verdict.describeFailoverProblem())
+                  .filter(_ -> failover.isUnprotected()),
+              name + " can fail over again"));
+    }
     var singleCopy = SingleCopyCondition.of(snapshot, service, outageHistory, nowNanos);
     if (singleCopy != SingleCopyCondition.UNKNOWN) {
       conditions.add(

@@ -288,9 +288,7 @@ class NotificationPlannerTest {
             "b: db.example.com accepts writes again: b took over from a; at most 0.2 s without"
                 + " writes (measured by b), no data loss is known, but the old server has"
                 + " not been checked yet",
-            "b: db.example.com has no site to fail over to: a has been unreachable for 2"
-                + " min; last seen writable at b (10.0.0.2); no site to fail over to;"
-                + " failed over 2 min"
+            "b: db.example.com cannot fail over: a is unreachable; failed over 2 min"
                 + " ago after at most 0.2 s without writes (measured by b), no data loss is known, but"
                 + " the old server has not been checked yet -> start MPP at a, or restore"
                 + " the network connection to that site"),

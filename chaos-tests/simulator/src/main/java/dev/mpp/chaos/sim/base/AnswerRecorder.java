@@ -14,7 +14,6 @@ import dev.mpp.view.routing.RoutingResolver;
 import dev.mpp.view.routing.ServiceAnswers;
 import dev.mpp.view.snapshot.FailsafeCondition;
 import dev.mpp.view.snapshot.NodeSnapshot;
-import dev.mpp.view.status.FailoverObstacles;
 import dev.mpp.view.status.FailoverPrediction;
 import dev.mpp.view.status.FailoverTargets;
 import dev.mpp.view.status.FailsafeWarnings;
@@ -24,12 +23,10 @@ import dev.mpp.view.status.QuorumWarnings;
 import dev.mpp.view.status.ServiceFaults;
 import dev.mpp.view.status.ServiceVerdict;
 import dev.mpp.view.status.SnapshotWarnings;
-import dev.mpp.view.status.StandbySites;
 import dev.mpp.view.status.VerdictEvaluator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 
 /**
  * Writes down everything that one process tells clients and operators, for the {@code answers}
@@ -135,6 +132,8 @@ final class AnswerRecorder {
 
   private void writeVerdict(NodeSnapshot snapshot, NodeSnapshot.Service service, long nowNanos) {
     ServiceVerdict verdict = VerdictEvaluator.evaluate(snapshot, service, outageHistory, nowNanos);
+    write(
+        verdict.failover().state(), verdict.failover().targets(), verdict.failover().description());
     write(verdict.level(), verdict.code().map(FaultCode::externalName), verdict.durationMillis());
     write(
         verdict.text().headline(), Clauses.join(verdict.text().details()), verdict.toSingleLine());
@@ -142,12 +141,7 @@ final class AnswerRecorder {
   }
 
   private void writeOutlook(NodeSnapshot snapshot, NodeSnapshot.Service service, long nowNanos) {
-    Optional<SiteId> active = service.activeSite(nowNanos);
-    write(
-        FailsafeCondition.of(snapshot, service, nowNanos),
-        FailoverObstacles.explainNoFailoverTarget(snapshot, service, nowNanos),
-        names(StandbySites.findEligible(snapshot, service, active, nowNanos)),
-        names(StandbySites.rankIgnoringProgress(snapshot, service, active, nowNanos)));
+    write(FailsafeCondition.of(snapshot, service, nowNanos));
     for (FailoverPrediction prediction :
         FailoverPrediction.ofEachSuccessor(snapshot, service, nowNanos)) {
       write(prediction.server().toString(), prediction.describe(), prediction.millis());

@@ -118,7 +118,8 @@ public enum InjectedBug {
   STALE_WRITER("S2", "the status keeps naming the former writer after a failover"),
   STALE_PROMISE("S2", "the status keeps promising a failover to a site that is lost"),
   ENDLESS_WAIT("S3", "the status announces a recovery although the service is paused"),
-  NEEDLESS_UNKNOWN("S4", "a node calls the writer unknown whenever any site is unreachable");
+  NEEDLESS_UNKNOWN("S4", "a node calls the writer unknown whenever any site is unreachable"),
+  STALE_READINESS("S5", "mpp ready keeps promising a failover that the status denies");
 
   private final String rule;
   private final String description;
@@ -230,13 +231,20 @@ public enum InjectedBug {
       case STALE_PROMISE -> "stale-promise";
       case ENDLESS_WAIT -> "endless-wait";
       case NEEDLESS_UNKNOWN -> "needless-unknown";
+      case STALE_READINESS -> "stale-readiness";
     };
   }
 
   /** Returns whether the bug falsifies only what the nodes tell operators. */
   public boolean distortsVerdicts() {
     return switch (this) {
-      case UNKNOWN_IS_OUTAGE, STALE_WRITER, STALE_PROMISE, ENDLESS_WAIT, NEEDLESS_UNKNOWN -> true;
+      case UNKNOWN_IS_OUTAGE,
+          STALE_WRITER,
+          STALE_PROMISE,
+          ENDLESS_WAIT,
+          NEEDLESS_UNKNOWN,
+          STALE_READINESS ->
+          true;
       default -> false;
     };
   }
@@ -244,7 +252,12 @@ public enum InjectedBug {
   public boolean supportsSiteCount(int sites) {
     return switch (this) {
       case HASTY_ALONE -> sites == 1;
-      case UNKNOWN_IS_OUTAGE, STALE_WRITER, STALE_PROMISE, ENDLESS_WAIT, NEEDLESS_UNKNOWN ->
+      case UNKNOWN_IS_OUTAGE,
+          STALE_WRITER,
+          STALE_PROMISE,
+          ENDLESS_WAIT,
+          NEEDLESS_UNKNOWN,
+          STALE_READINESS ->
           sites == 3;
       // These need a third site with servers.
       case MISDATED_RENEWAL, UNLISTED_ACKNOWLEDGES, DISTANT_ACKS_STAY, UNVERIFIED_FORCED_TAKEOVER ->
@@ -359,7 +372,7 @@ public enum InjectedBug {
       case STALE_READ_CHECK -> Set.of(Feature.LOCAL_REPLICAS, Feature.FORCED_TAKEOVER);
       case UNKNOWN_IS_DOWN -> Set.of(Feature.NODE_OUTAGES);
       // A witness that only votes counts as unreachable, so no node promises a failover.
-      case STALE_PROMISE, NEEDLESS_UNKNOWN -> Set.of(Feature.OBSERVING_WITNESSES);
+      case STALE_PROMISE, NEEDLESS_UNKNOWN, STALE_READINESS -> Set.of(Feature.OBSERVING_WITNESSES);
       case LAN_TAKEOVER -> Set.of(Feature.STANDBY_INSTANCES);
       // Without a permit, the dead-man switch is usually faster than a hook.
       case HOOK_UNVERIFIED, HOOK_LIES ->

@@ -1,5 +1,6 @@
 package dev.mpp.node.admin.copy;
 
+import dev.mpp.core.model.PromotionPurpose;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerState;
@@ -55,7 +56,8 @@ public final class DonorRanking {
   static boolean isOnlySemiSyncReplica(ServerView recipient, List<ServerView> others) {
     return isSendingAcks(recipient)
         && recipient.facts().filter(ServerFacts::isReplicating).isPresent()
-        && others.stream().noneMatch(ServerView::isReadyStandby);
+        && others.stream()
+            .noneMatch(other -> other.blockersFor(PromotionPurpose.SWITCHOVER).isEmpty());
   }
 
   /**
@@ -80,7 +82,7 @@ public final class DonorRanking {
     }
     List<String> candidates =
         others.stream()
-            .filter(ServerView::isReadyStandby)
+            .filter(other -> other.blockersFor(PromotionPurpose.SWITCHOVER).isEmpty())
             .map(view -> view.address().toString())
             .toList();
     if (candidates.isEmpty()) {

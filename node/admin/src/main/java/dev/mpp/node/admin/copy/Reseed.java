@@ -1,6 +1,7 @@
 package dev.mpp.node.admin.copy;
 
 import dev.mpp.core.model.HoldPurpose;
+import dev.mpp.core.model.PromotionPurpose;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.node.admin.FenceRetry;
@@ -231,7 +232,8 @@ public final class Reseed {
     private void takeOutOfService(ReseedHold hold, List<String> errantRanges, HoldPurpose purpose) {
       requireStillActive("check mpp status and run the command again");
       hold.acquire(purpose, reseeder.donor(), errantRanges);
-      if (donors.listOtherViews().stream().anyMatch(ServerView::isReadyStandby)) {
+      if (donors.listOtherViews().stream()
+          .anyMatch(other -> other.blockersFor(PromotionPurpose.SWITCHOVER).isEmpty())) {
         // After the timeout, MPP replaces the replica when the copy disconnects it.
         var _ =
             supervisor.await(

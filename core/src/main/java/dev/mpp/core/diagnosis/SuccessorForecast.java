@@ -4,25 +4,26 @@ import static dev.mpp.core.text.ElapsedTime.formatNanosAsSeconds;
 
 import dev.mpp.core.diagnosis.FailoverPlan.KnownState;
 import dev.mpp.core.diagnosis.FailoverPlan.PlanSettings;
+import dev.mpp.core.event.SuccessorRanking;
 import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.PromotionBlocker;
+import dev.mpp.core.model.PromotionPurpose;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.PoolView;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 
-/** Finds what would prevent a site from taking the ACTIVE role after an assumed loss of sites. */
-final class ForecastBlockers {
-  /** Blockers that apply only while another site has the ACTIVE role. */
-  private static final Set<PromotionBlocker.Kind> TRANSIENT_BLOCKERS =
-      Set.of(
-          PromotionBlocker.Kind.LEASE_HELD,
-          PromotionBlocker.Kind.OUTRANKED,
-          PromotionBlocker.Kind.AWAITING_PEER_VIEWS,
-          PromotionBlocker.Kind.OBSERVED);
-
+/**
+ * Finds the sites that would take the ACTIVE role after an assumed loss of sites. Each site
+ * publishes its own blockers. This class adds what a site cannot know: that its report is out of
+ * date, and the effects of the loss. Immutable.
+ */
+public final class SuccessorForecast {
   private static final Set<PromotionBlocker.Kind> NOT_IN_SYNC_BLOCKERS =
       Set.of(PromotionBlocker.Kind.NOT_IN_SYNC, PromotionBlocker.Kind.NOT_SEMI_SYNC_REPLICA);
 
@@ -30,14 +31,72 @@ final class ForecastBlockers {
   private final PlanSettings settings;
   private final KnownState known;
 
-  ForecastBlockers(LossScenario scenario) {
+  SuccessorForecast(LossScenario scenario) {
     this.scenario = scenario;
     this.settings = scenario.settings();
     this.known = scenario.known();
   }
 
+  public static SuccessorForecast of(
+      PlanSettings settings, KnownState known, Set<SiteId> lostSites) {
+    return new SuccessorForecast(new LossScenario(settings, known, lostSites));
+  }
+
+  /** Returns the sites that would claim a lease that the lost sites release, in that order. */
+  public List<SiteId> listEligibleSites() {
+    return rankSites(site -> findOwnBlockers(site).isEmpty());
+  }
+
+  /** Returns the eligible sites that would also take over from sites that vanish. */
+  public List<SiteId> listSuccessors() {
+    return rankSites(site -> scenario.hasQuorum() && findBlockers(site).isEmpty());
+  }
+
+  /** Returns whether the site could reach a quorum of the remaining nodes. */
+  public boolean hasQuorumAt(SiteId site) {
+    return scenario.hasQuorum() && !scenario.isOutsideQuorum(site);
+  }
+
+  private List<SiteId> rankSites(Predicate<SiteId> filter) {
+    Map<SiteId, PoolView> pools = new HashMap<>();
+    for (SiteId site : settings.dataSites()) {
+      if (!scenario.isLost(site) && filter.test(site)) {
+        pools.put(site, scenario.pool(site).orElseThrow());
+      }
+    }
+    return SuccessorRanking.forecastSites(pools, known.entry(), settings.members());
+  }
+
   /** Returns the site's blockers, except those that disappear with the current lease holder. */
-  List<PromotionBlocker> find(SiteId site) {
+  public List<PromotionBlocker> findBlockers(SiteId site) {
+    List<PromotionBlocker> blockers = new ArrayList<>(findOwnBlockers(site));
+    if (!known.views().containsKey(site)) {
+      return blockers;
+    }
+    scenario
+        .galeraQuorumLoss()
+        .ifPresent(
+            reason ->
+                blockers.add(
+                    new PromotionBlocker(
+                        PromotionBlocker.Kind.NO_QUORUM, reason, GaleraQuorum.REMEDY)));
+    findMissingProof(site).ifPresent(blockers::add);
+    if (known.activeSite().isPresent() && !known.entry().inSyncSites().contains(site)) {
+      findExceededRpoBound().ifPresent(blockers::add);
+    }
+    if (scenario.isOutsideQuorum(site)) {
+      String remedy = "repair the links between the sites (mpp list site)";
+      blockers.add(
+          new PromotionBlocker(
+              PromotionBlocker.Kind.NO_QUORUM,
+              "the site cannot reach a quorum of the remaining nodes",
+              remedy));
+    }
+    return blockers;
+  }
+
+  /** Returns the blockers that do not depend on the loss. */
+  private List<PromotionBlocker> findOwnBlockers(SiteId site) {
     if (!known.views().containsKey(site)) {
       String description =
           "the site is unreachable from " + known.localSite() + ", so its state is unknown";
@@ -48,14 +107,6 @@ final class ForecastBlockers {
               "query a node that can reach the site (mpp list site)"));
     }
     List<PromotionBlocker> blockers = new ArrayList<>(findReported(site));
-    scenario
-        .galeraQuorumLoss()
-        .ifPresent(
-            reason ->
-                blockers.add(
-                    new PromotionBlocker(
-                        PromotionBlocker.Kind.NO_QUORUM, reason, GaleraQuorum.REMEDY)));
-    findMissingProof(site).ifPresent(blockers::add);
     // Use the queried node's lease entry: the site may not know yet that it has left the in-sync
     // set.
     Set<SiteId> inSync = known.entry().inSyncSites();
@@ -64,17 +115,6 @@ final class ForecastBlockers {
         && !inSync.contains(site)
         && blockers.stream().noneMatch(blocker -> NOT_IN_SYNC_BLOCKERS.contains(blocker.kind()))) {
       blockers.add(notInSync());
-    }
-    if (known.activeSite().isPresent() && !inSync.contains(site)) {
-      findExceededRpoBound().ifPresent(blockers::add);
-    }
-    if (scenario.isOutsideQuorum(site)) {
-      String remedy = "repair the links between the sites (mpp list site)";
-      blockers.add(
-          new PromotionBlocker(
-              PromotionBlocker.Kind.NO_QUORUM,
-              "the site cannot reach a quorum of the remaining nodes",
-              remedy));
     }
     return blockers;
   }
@@ -89,17 +129,7 @@ final class ForecastBlockers {
               "the site reports no pool for " + settings.service(),
               "deploy the same mpp.yml to every site"));
     }
-    if (pool.get().isReadyInOutage()) {
-      return List.of();
-    }
-    List<PromotionBlocker> lasting =
-        pool.get().blockers().stream()
-            .filter(blocker -> !TRANSIENT_BLOCKERS.contains(blocker.kind()))
-            .toList();
-    return lasting.isEmpty()
-        ? List.of(
-            new PromotionBlocker(PromotionBlocker.Kind.OTHER, pool.get().reason(), "mpp status"))
-        : lasting;
+    return pool.get().blockersFor(PromotionPurpose.FORECAST);
   }
 
   /** In pair mode, the site needs an independent path to prove that the ACTIVE site is down. */

@@ -13,6 +13,7 @@ import dev.mpp.node.admin.RevertRefusedException;
 import dev.mpp.node.admin.copy.Reseed;
 import dev.mpp.node.admin.rejoin.RejoinOptions.Repair;
 import dev.mpp.node.admin.rejoin.RejoinSupervisor.Change;
+import dev.mpp.node.admin.rejoin.RepairChoice.Findings;
 import dev.mpp.node.admin.revert.ErrantTransactionReverter;
 import dev.mpp.node.admin.revert.GtidReservation;
 import dev.mpp.node.admin.server.EmptiedMemoryTables;
@@ -39,8 +40,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Repairs a read-only server so that it can replicate from the ACTIVE server. Both {@code mpp
  * rejoin} and automatic rejoin run this procedure, each with its own {@link RejoinSupervisor}.
- * {@link RejoinStep} lists the steps, and the {@link RejoinLock} keeps other repairs out. Methods
- * block. Not thread-safe.
+ * {@link RejoinStep} lists the steps, {@link RepairChoice} decides, and the {@link RejoinLock}
+ * keeps other repairs out. Methods block. Not thread-safe.
  *
  * <p>The errant transactions are exported before the binary logs are archived:
  *
@@ -138,17 +139,89 @@ public final class Rejoin {
       requireNoAwaitedChannel(divergence, active);
     }
     discardErrantRelayLog(divergence, active);
-    return switch (options.repair()) {
-      case ANY -> chooseRepair(divergence, active);
-      case SAME_ROWS ->
-          divergence.errant().isEmpty()
-              ? chooseRepair(divergence, active)
-              : assumeSameRows(divergence);
-      case REVERT ->
-          divergence.errant().isEmpty()
-              ? new Outcome.Consistent()
-              : revertOrRefuse(divergence, active);
-      case RESEED -> reseed(divergence, safeguards(divergence), active);
+    boolean hasErrant = !divergence.errant().isEmpty();
+    // Reading the binary log can take long, so each inspection runs only if it can matter.
+    Optional<String> obstacle =
+        switch (options.repair()) {
+          case ANY -> findObstacleToReplication(active);
+          case SAME_ROWS -> hasErrant ? Optional.empty() : findObstacleToReplication(active);
+          case REVERT -> hasErrant ? findReusedGtids(active) : Optional.empty();
+          case RESEED -> Optional.empty();
+        };
+    boolean revertsOnly = options.repair() == Repair.REVERT;
+    boolean examines =
+        hasErrant && obstacle.isEmpty() && (revertsOnly || options.repair() == Repair.ANY);
+    Optional<ErrantTransactionReverter> plan = Optional.empty();
+    if (examines && (revertsOnly || (options.exportFile().isPresent() && hasAdministrator()))) {
+      supervisor.beginStep(RejoinStep.PLAN);
+      plan = Optional.of(ErrantTransactionReverter.plan(serverSessions(), divergence.comparison()));
+    }
+    Findings findings =
+        examines
+            ? examineErrant(divergence, plan, active)
+            : new Findings(
+                hasErrant, obstacle, Optional.empty(), Optional.empty(), Optional.empty(), false);
+    return perform(
+        RepairChoice.of(options.repair(), findings),
+        divergence,
+        plan,
+        safeguards(divergence),
+        active);
+  }
+
+  private Findings examineErrant(
+      Divergence divergence, Optional<ErrantTransactionReverter> plan, ServerSession active)
+      throws IOException {
+    Optional<String> harmless = Optional.empty();
+    if (plan.filter(ErrantTransactionReverter::changesRows).isEmpty()) {
+      try (ServerSession server = serverSessions().open()) {
+        if (hasAdministrator() || (server.isMariaDb() && BinlogReader.canReadBinlog(server))) {
+          harmless = HarmlessErrantTransactions.describeIfHarmless(server, divergence.errant());
+        }
+      }
+    }
+    OutsideTransactions outside = findOutsideTransactions(divergence, active);
+    return new Findings(
+        true,
+        Optional.empty(),
+        plan.map(
+            p -> new RepairChoice.Plan(p.changesRows(), p.isAlreadyReverted(), p.revertBlocker())),
+        harmless,
+        outside.isEmpty() ? Optional.empty() : Optional.of(outside.describe()),
+        harmless.isPresent()
+            && divergence.errant() instanceof ErrantGtidSet.OfMariaDb errant
+            && runAsObserver(
+                server -> HarmlessErrantTransactions.wereReplicated(server.connection(), errant)));
+  }
+
+  private Outcome perform(
+      RepairChoice choice,
+      Divergence divergence,
+      Optional<ErrantTransactionReverter> plan,
+      DiscardSafeguards safeguards,
+      ServerSession active)
+      throws IOException {
+    return switch (choice) {
+      case RepairChoice.None _ -> new Outcome.Consistent();
+      case RepairChoice.AssumeSameRows _ -> assumeSameRows(divergence);
+      case RepairChoice.ClearHarmless(String description) -> clearHarmless(divergence, description);
+      case RepairChoice.OptionMissing _ -> throw describeMissingOption(divergence);
+      case RepairChoice.Refuse(Reason reason, String message) ->
+          throw new RepairRefusedException(reason, message);
+      case RepairChoice.Reseed chosen -> reseed(chosen, divergence, safeguards, active);
+      case RepairChoice.Revert _ -> {
+        try {
+          yield revert(divergence, plan.orElseThrow(), safeguards, active);
+        } catch (RevertRefusedException e) {
+          supervisor.report("nothing was reverted");
+          yield perform(
+              RepairChoice.afterRollback(options.repair(), e),
+              divergence,
+              plan,
+              safeguards,
+              active);
+        }
+      }
     };
   }
 
@@ -174,13 +247,13 @@ public final class Rejoin {
       return false;
     }
     supervisor.admit(divergence);
-    boolean needsNewRelayLog =
-        divergence.errant() instanceof ErrantGtidSet.OfMariaDb errant
-            && runAsObserver(
-                server -> HarmlessErrantTransactions.wereReplicated(server.connection(), errant));
-    return !needsNewRelayLog
-        && findOutsideTransactions(divergence, active).isEmpty()
-        && tryResolveHarmless(divergence);
+    Findings findings = examineErrant(divergence, Optional.empty(), active);
+    if (RepairChoice.of(Repair.REVERT, findings)
+        instanceof RepairChoice.ClearHarmless(String description)) {
+      clearHarmless(divergence, description);
+      return true;
+    }
+    return false;
   }
 
   private void finishInterruptedReset() throws IOException {
@@ -188,7 +261,7 @@ public final class Rejoin {
     boolean isFinished =
         runAsObserver(
             server -> GtidStateGuard.finishInterruptedReset(server.connection(), server.dialect()));
-    // chooseRepair finds the lost state again, and offers a reseed.
+    // The lost state is also an obstacle to replication, for which a reseed is offered.
     if (!isFinished && options.repair() != Repair.ANY) {
       throw new RepairRefusedException(
           Reason.NEEDS_RESEED,
@@ -266,46 +339,6 @@ public final class Rejoin {
         || server.query(c -> StoredProcedures.listCallable(c).contains("show_status"));
   }
 
-  /** Tries the repairs from the least to the most destructive. */
-  private Outcome chooseRepair(Divergence divergence, ServerSession active) throws IOException {
-    DiscardSafeguards safeguards = safeguards(divergence);
-    Optional<String> obstacle = findObstacleToReplication(active);
-    if (obstacle.isPresent()) {
-      return offerReseed(obstacle.get(), divergence, safeguards, active);
-    }
-    if (divergence.errant().isEmpty()) {
-      return new Outcome.Consistent();
-    }
-    Optional<ErrantTransactionReverter> plan =
-        options.exportFile().isPresent() && hasAdministrator()
-            ? Optional.of(plan(divergence))
-            : Optional.empty();
-    if (plan.filter(ErrantTransactionReverter::changesRows).isEmpty()
-        && tryResolveHarmless(divergence)) {
-      return new Outcome.Consistent();
-    }
-    requireOptionsToDiscard(divergence);
-    Optional<String> blocker = plan.orElseThrow().revertBlocker();
-    if (blocker.isEmpty()) {
-      try {
-        return revert(divergence, plan.get(), safeguards, active);
-      } catch (RevertRefusedException e) {
-        supervisor.report("nothing was reverted");
-        return offerReseed(e.refusal().reason(), divergence, safeguards, active);
-      }
-    }
-    supervisor.report("the server must be reseeded, because " + blocker.get());
-    return reseed(divergence, safeguards, active);
-  }
-
-  private Outcome offerReseed(
-      String reason, Divergence divergence, DiscardSafeguards safeguards, ServerSession active)
-      throws IOException {
-    supervisor.report("the server must be reseeded, because " + reason);
-    supervisor.confirm(Change.UNREQUESTED_RESEED, divergence);
-    return reseed(divergence, safeguards, active);
-  }
-
   /** Returns why the server could not replicate even without errant transactions. */
   private Optional<String> findObstacleToReplication(ServerSession active) throws IOException {
     if (runAsObserver(server -> RejoinStateReader.read(server.connection(), server.isMariaDb()))
@@ -329,26 +362,27 @@ public final class Rejoin {
     return runAsObserver(server -> ReusedGtidCheck.findReason(server.connection(), activeGtids));
   }
 
-  private void requireOptionsToDiscard(Divergence divergence) throws IOException {
-    boolean hasErrant = !divergence.errant().isEmpty();
-    if (hasErrant && options.exportFile().isEmpty()) {
+  private boolean lacksExportFile(Divergence divergence) {
+    return !divergence.errant().isEmpty() && options.exportFile().isEmpty();
+  }
+
+  private RepairRefusedException describeMissingOption(Divergence divergence) throws IOException {
+    if (lacksExportFile(divergence)) {
       String hint =
           hasAdministrator() || runAsObserver(BinlogReader::canReadBinlog)
               ? ""
               : "; if they may be harmless statements such as FLUSH, add --admin USER so"
                   + " that MPP can check";
-      throw refusal(
+      return refusal(
           Reason.OPTION_MISSING,
           ("review the errant transactions (%s), then add --discard-errant --out discarded.sql to"
                   + " discard them; if they predate the binary logs, see --same-rows%s")
               .formatted(divergence.exportCommandLine(null), hint));
     }
-    if (!hasAdministrator()) {
-      throw new RepairRefusedException(
-          Reason.OPTION_MISSING,
-          (hasErrant ? "reverting errant transactions" : "reseeding")
-              + " needs --admin USER, an administrator account that exists on all servers");
-    }
+    return new RepairRefusedException(
+        Reason.OPTION_MISSING,
+        (divergence.errant().isEmpty() ? "reseeding" : "reverting errant transactions")
+            + " needs --admin USER, an administrator account that exists on all servers");
   }
 
   private Outcome assumeSameRows(Divergence divergence) throws IOException {
@@ -372,23 +406,12 @@ public final class Rejoin {
     return new Outcome.Consistent();
   }
 
-  /**
-   * Reconciles the GTID sets if the errant transactions change no rows, and returns whether it did.
-   * On MariaDB, this deletes the server's binary logs.
-   */
-  private boolean tryResolveHarmless(Divergence divergence) throws IOException {
+  /** Reconciles the GTID sets. On MariaDB, this deletes the server's binary logs. */
+  private Outcome clearHarmless(Divergence divergence, String description) throws IOException {
     try (ServerSession server = serverSessions().open();
         ServerSession active = servers.privilegedSessions(divergence.active()).open()) {
-      if (!hasAdministrator() && !(server.isMariaDb() && BinlogReader.canReadBinlog(server))) {
-        return false;
-      }
-      Optional<String> harmless =
-          HarmlessErrantTransactions.describeIfHarmless(server, divergence.errant());
-      if (harmless.isEmpty()) {
-        return false;
-      }
       supervisor.report(
-          "the errant transactions change no rows, so no reseed is needed: " + harmless.get());
+          "the errant transactions change no rows, so no reseed is needed: " + description);
       if (server.isMariaDb()) {
         safeguards(divergence).beforeDeletingLogs(Change.DELETE_BINARY_LOGS);
       } else {
@@ -408,7 +431,7 @@ public final class Rejoin {
       } else {
         HarmlessErrantTransactions.resolve(server, active, divergence.errant());
       }
-      return true;
+      return new Outcome.Consistent();
     }
   }
 
@@ -426,28 +449,6 @@ public final class Rejoin {
     server.execute(c -> HarmlessErrantTransactions.removeErrantGtids(c, errant, state));
   }
 
-  private ErrantTransactionReverter plan(Divergence divergence) throws IOException {
-    supervisor.beginStep(RejoinStep.PLAN);
-    return ErrantTransactionReverter.plan(serverSessions(), divergence.comparison());
-  }
-
-  private Outcome revertOrRefuse(Divergence divergence, ServerSession active) throws IOException {
-    Optional<String> reused = findReusedGtids(active);
-    if (reused.isPresent()) {
-      throw new RepairRefusedException(
-          Reason.NEEDS_RESEED, "it has to be reseeded, because " + reused.get());
-    }
-    try {
-      ErrantTransactionReverter plan = plan(divergence);
-      return !plan.changesRows() && !plan.isAlreadyReverted() && tryHeal(active)
-          ? new Outcome.Consistent()
-          : revert(divergence, plan, safeguards(divergence), active);
-    } catch (RevertRefusedException e) {
-      throw new RepairRefusedException(
-          Reason.NEEDS_RESEED, e.getMessage() + "; it has to be reseeded (--reseed)");
-    }
-  }
-
   /**
    * Reverts all of the errant transactions or none.
    *
@@ -459,14 +460,6 @@ public final class Rejoin {
       DiscardSafeguards safeguards,
       ServerSession active)
       throws IOException {
-    OutsideTransactions outside = findOutsideTransactions(divergence, active);
-    if (!outside.isEmpty() && !plan.isAlreadyReverted()) {
-      throw refusal(Reason.OUTSIDE_TRANSACTIONS, outside.describe());
-    }
-    if (plan.revertBlocker().isPresent()) {
-      throw new RepairRefusedException(
-          Reason.NEEDS_RESEED, "it has to be reseeded, because " + plan.revertBlocker().get());
-    }
     safeguards.beforeRevert(plan);
     beginRepair();
     try (ServerSession writer = servers.privilegedSessions(active.address()).open()) {
@@ -487,9 +480,21 @@ public final class Rejoin {
     supervisor.beginStep(RejoinStep.REPAIR);
   }
 
-  private Outcome reseed(Divergence divergence, DiscardSafeguards safeguards, ServerSession active)
+  private Outcome reseed(
+      RepairChoice.Reseed choice,
+      Divergence divergence,
+      DiscardSafeguards safeguards,
+      ServerSession active)
       throws IOException {
-    requireOptionsToDiscard(divergence);
+    choice
+        .reason()
+        .ifPresent(reason -> supervisor.report("the server must be reseeded, because " + reason));
+    if (choice.isUnrequested()) {
+      supervisor.confirm(Change.UNREQUESTED_RESEED, divergence);
+    }
+    if (lacksExportFile(divergence) || !hasAdministrator()) {
+      throw describeMissingOption(divergence);
+    }
     Reseed.Copy copy =
         reseed
             .orElseThrow(

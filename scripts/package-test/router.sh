@@ -34,7 +34,7 @@ test_router() {
   check "a client is connected" open_router_session
   check "a second run changes nothing" prints "Nothing to change" inside mpp router install
   check "a second service gets the next ports" prints "writes  127.0.0.1:3308" \
-    inside mpp router install --service crm.example.com --nodes "$router_nodes" --allow 127.0.9.1
+    inside mpp router install --service crm.example.com --nodes 127.0.9.1 --allow 127.0.9.1
   cp "${root:?}/etc/mpp-router/router.yml" "${work:?}/router.yml"
   check "a port that only root can open is refused" prints "the previous files are restored" \
     inside mpp router install --metrics-port 81
@@ -49,7 +49,7 @@ test_router() {
   check "a client is connected" open_router_session
   check "the second service is removed" inside mpp router uninstall --service crm.example.com
   check "its port from systemd can be used again" prints "writes  127.0.0.1:3308" \
-    inside mpp router install --service erp.example.com --nodes "$router_nodes" --allow 127.0.9.1
+    inside mpp router install --service erp.example.com --nodes 127.0.9.1 --allow 127.0.9.1
   check "the client is still connected" has_router_session "$pid"
 
   check "the router is uninstalled" inside mpp router uninstall

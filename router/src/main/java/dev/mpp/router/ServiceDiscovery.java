@@ -15,6 +15,7 @@ import java.security.cert.CertificateFactory;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -28,7 +29,7 @@ import javax.net.ssl.TrustManagerFactory;
  * @param reports the answers, in the order of the nodes
  * @param failures for each other node, why it gave no answer
  */
-public record ServiceDiscovery(Map<URI, RoutingReport> reports, Map<URI, String> failures) {
+public record ServiceDiscovery(Map<URI, RoutingReport> reports, Map<URI, Throwable> failures) {
   /**
    * Asks all nodes at once, which takes a few seconds at most. Ignores the ports and the allowed
    * servers.
@@ -50,10 +51,16 @@ public record ServiceDiscovery(Map<URI, RoutingReport> reports, Map<URI, String>
       try {
         discovery.reports.put(request.getKey(), request.getValue().get());
       } catch (ExecutionException e) {
-        discovery.failures.put(request.getKey(), ServiceNodes.describeFailure(e.getCause()));
+        discovery.failures.put(request.getKey(), Objects.requireNonNullElse(e.getCause(), e));
       }
     }
     return discovery;
+  }
+
+  /** Returns whether no node reports the service, and waiting would not change that. */
+  public boolean isMisconfigured() {
+    return reports.isEmpty()
+        && failures.values().stream().anyMatch(ServiceNodes::isMisconfiguration);
   }
 
   /** Returns the servers that any node lists. Nodes of release 0.2 list none. */

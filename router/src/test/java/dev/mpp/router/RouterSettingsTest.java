@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -140,7 +141,7 @@ class RouterSettingsTest extends RouterFixture {
     second.close();
     var discovery = ServiceDiscovery.read(service(SERVICE, 0, List.of(down, node.url())));
     assertEquals(List.of("192.0.2.1:3306", "192.0.2.2:3306"), discovery.pool());
-    assertTrue(discovery.failures().get(down).contains("connect"), discovery.toString());
+    assertEquals(Set.of(down), discovery.failures().keySet());
   }
 
   private static RouterConfig beyondLoopback(RouterConfig.Service service, List<String> networks) {

@@ -82,16 +82,7 @@ final class NodeApi {
     Response response = exchange(request.build(), timeout);
     int status = response.statusCode();
     if (status / 100 != 2) {
-      throw new RefusedException(
-          "HTTP status "
-              + status
-              + switch (status) {
-                case 401, 403 -> "; check the token and the node's access settings";
-                case 404 -> "; check that the node's mpp.yml has this service";
-                case 429 -> "; the node has too many watchers, so use another node";
-                case 503 -> "; the node is starting or overloaded";
-                default -> "";
-              });
+      throw new RefusedException(status);
     }
     return response.body();
   }
@@ -141,8 +132,24 @@ final class NodeApi {
   static final class RefusedException extends IOException {
     private static final long serialVersionUID = 1L;
 
-    RefusedException(String message) {
-      super(message);
+    private final int status;
+
+    RefusedException(int status) {
+      super(
+          "HTTP status "
+              + status
+              + switch (status) {
+                case 401, 403 -> "; check the token and the node's access settings";
+                case 404 -> "; check that the node's mpp.yml has this service";
+                case 429 -> "; the node has too many watchers, so use another node";
+                case 503 -> "; the node is starting or overloaded";
+                default -> "";
+              });
+      this.status = status;
+    }
+
+    boolean isPermanent() {
+      return status / 100 == 4 && status != 429;
     }
   }
 }

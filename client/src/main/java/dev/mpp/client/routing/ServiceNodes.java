@@ -1,10 +1,12 @@
 package dev.mpp.client.routing;
 
+import java.io.EOFException;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.ProtocolException;
 import java.net.URI;
 import java.net.http.HttpClient;
+import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,6 +16,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /** One watcher's access to the nodes of one service. Thread-safe. */
@@ -94,10 +97,25 @@ public final class ServiceNodes {
     return parsed.stream().distinct().toList();
   }
 
+  /** Returns whether a request failed because of a wrong service, token, certificate or port. */
+  public static boolean isMisconfiguration(@Nullable Throwable failure) {
+    return failure instanceof ProtocolException
+        || (failure instanceof SSLException && failure.getCause() instanceof CertificateException)
+        || (failure instanceof NodeApi.RefusedException refusal && refusal.isPermanent());
+  }
+
   /**
    * Words the failure of a request. The JDK's HTTP client gives a refused connection no message.
    */
   public static String describeFailure(@Nullable Throwable failure) {
+    if (failure != null && failure.getCause() instanceof EOFException) {
+      return "the connection was closed without an answer; the node has stopped, or its port needs https";
+    }
+    if (failure != null && failure.getCause() instanceof CertificateException cause) {
+      return "the node's certificate is not accepted; check the CA and the node's address ("
+          + cause.getMessage()
+          + ")";
+    }
     if (failure instanceof ProtocolException) {
       return "the answer is not HTTP; check that the address names the HTTP port of an MPP node";
     }

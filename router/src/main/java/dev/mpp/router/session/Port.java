@@ -7,6 +7,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelException;
 import io.netty.channel.EventLoop;
 import java.lang.System.Logger.Level;
+import java.net.UnknownHostException;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -189,7 +190,9 @@ public final class Port {
   void onDialFailed(String server, Throwable cause) {
     failing = true;
     statistics.addConnectFailure();
-    warn("cannot connect to " + server + ", so new connections wait: " + cause);
+    String reason =
+        cause instanceof UnknownHostException ? "the name does not resolve" : cause.getMessage();
+    warn("cannot connect to " + server + ", so new connections wait: " + reason);
   }
 
   void onClosed(Session session, CloseReason reason) {

@@ -96,9 +96,10 @@ class RouterAvailabilityIT {
     assertFollows(() -> lab.switchover(lab.peer(lab.awaitReady())));
   }
 
+  /** Two replicas on loopback would share an address, which blocks commits while MPP is down. */
   @Test
   void keepsServingAtOneSiteWithoutItsNode() {
-    start(THREE_SITES.withSites(List.of(LabSite.SITE1)).withServers(3), Program.small());
+    start(THREE_SITES.withSites(List.of(LabSite.SITE1)).withServers(2), Program.small());
     assertKeepsServing(() -> killNodes(active));
     assertKeepsServing(() -> lab.start(ProcessKind.NODE, active));
     var _ = lab.awaitReady();
@@ -110,10 +111,11 @@ class RouterAvailabilityIT {
   void keepsServingWithNodesOfPreviousRelease() {
     start(THREE_SITES, EarlierRelease.PREVIOUS.build(), "--allow", "127.0.1.1,127.0.2.1");
     assertFalse(deployment.readRouting(active).containsKey("state"));
-    assertKeepsServing(() -> killNodes(active, LabSite.WITNESS));
-    assertEquals("false", deployment.readRouting(lab.peer(active)).get("writable"));
+    assertKeepsServing(() -> killNodes(active, lab.peer(active)));
+    assertEquals("false", deployment.readRouting(LabSite.WITNESS).get("writable"));
     lab.heal();
-    assertFollows(() -> lab.switchover(lab.peer(lab.awaitReady())));
+    active = lab.awaitReady();
+    assertFollows(() -> lab.server(active).kill());
   }
 
   @Test
@@ -128,6 +130,9 @@ class RouterAvailabilityIT {
     await().until(() -> deployment.readRouting(active).get("state"), "fenced"::equals);
 
     awaitReadsFrom(writer);
+    // The fence ends by killing the server's sessions, those of readers too.
+    int earlyRefusals = direct.failures().size();
+    await().until(() -> direct.failures().size() > earlyRefusals + MAX_MISSED_COMMITS);
     try (Connection reader = router.reads().connect()) {
       // The direct writer's refusals take longer than any timer of the router's warning.
       int refusals = direct.failures().size();

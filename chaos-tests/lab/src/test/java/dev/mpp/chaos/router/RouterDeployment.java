@@ -38,11 +38,16 @@ final class RouterDeployment implements AutoCloseable {
                 _ -> nodeProgram));
   }
 
-  /** Starts everything, and returns the router once a switchover is possible. */
-  RouterUnderTest start(String... routerOptions) {
+  /** Starts the servers and nodes, and returns once a switchover is possible. */
+  void startNodes() {
     lab.servers().parallelStream().forEach(TestServers::initializeWithTls);
     lab.startAll();
     var _ = lab.awaitReady();
+  }
+
+  /** Starts everything, and returns a router that watches all nodes. */
+  RouterUnderTest start(String... routerOptions) {
+    startNodes();
     List<String> nodes = lab.sites().stream().map(this::nodeAddress).toList();
     return resources.add(new RouterUnderTest(folder, NetworkContext.CURRENT, nodes, routerOptions));
   }

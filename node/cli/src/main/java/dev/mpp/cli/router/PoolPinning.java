@@ -1,5 +1,7 @@
 package dev.mpp.cli.router;
 
+import static dev.mpp.client.routing.ServiceNodes.describeFailure;
+
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.terminal.CliText;
 import dev.mpp.client.routing.AllowedServers;
@@ -52,10 +54,16 @@ final class PoolPinning {
     return pin(service, discovery);
   }
 
-  /** Compares the servers that the operator has listed with the pool, if a node answers. */
+  /**
+   * Compares the servers that the operator has listed with the pool, if a node answers. The nodes
+   * may all be down, but if they reject the request, this throws {@link CliFailure}.
+   */
   static void verify(Service service, Consumer<String> notes)
       throws IOException, InterruptedException {
     ServiceDiscovery discovery = ServiceDiscovery.read(service);
+    if (discovery.isMisconfigured()) {
+      throw CliFailure.unreachable(describeSilence(service, discovery));
+    }
     noteFailures(discovery, notes);
     var allowed = new AllowedServers(service.allowedServers());
     discovery.pool().stream()
@@ -92,12 +100,13 @@ final class PoolPinning {
   private static void noteFailures(ServiceDiscovery discovery, Consumer<String> notes) {
     discovery
         .failures()
-        .forEach((node, why) -> notes.accept("no answer from " + node + ": " + why));
+        .forEach(
+            (node, why) -> notes.accept("no answer from " + node + ": " + describeFailure(why)));
   }
 
   private static String describeSilence(Service service, ServiceDiscovery discovery) {
     return discovery.failures().entrySet().stream()
-        .map(failure -> failure.getKey() + " (" + failure.getValue() + ")")
+        .map(failure -> failure.getKey() + " (" + describeFailure(failure.getValue()) + ")")
         .collect(Collectors.joining(", ", "no node reports " + service.name() + ": ", ""));
   }
 }

@@ -61,7 +61,7 @@ final class RouterFile {
       throws ConfigException {
     RouterFile reader = new RouterFile(file);
     Optional<RouterConfig> config =
-        YamlTreeParser.parse(text, reader.findings)
+        YamlTreeParser.parse(text, "docs/reference/router.md", reader.findings)
             .map(root -> reader.readRoot(root, dataDirectory));
     if (!reader.findings.problems().isEmpty()) {
       // Such a character is the probable cause of the other errors, which would only mislead.

@@ -69,6 +69,12 @@ final class RouterSetup {
 
     List<Service> pinned = new ArrayList<>();
     for (Service service : services) {
+      if (isSelected(service) && service.nodes().size() == 1) {
+        notes.add(
+            "%s has one node here; if the deployment has more, list all with --nodes, or the router"
+                    .formatted(service.name())
+                + " misses the failover that follows the loss of this node's site");
+      }
       if (!isSelected(service)) {
         pinned.add(service);
       } else if (options.hasAllowedServers()) {

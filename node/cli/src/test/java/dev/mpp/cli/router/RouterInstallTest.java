@@ -115,6 +115,7 @@ final class RouterInstallTest {
           .assertErrContains("127.0.0.1:" + other.getLocalPort(), "in use");
     }
     installService("db.example.org", "").assertExit(3).assertErrContains("404");
+    installService("db.example.org", "--allow " + FIRST).assertExit(3).assertErrContains("404");
     install("--service db.example.com --nodes 127.0.0.1:" + FreePorts.next()).assertExit(3);
     install("").assertExit(2).assertErrContains("--service");
     install("--service db.example.com").assertExit(2).assertErrContains("--nodes");
@@ -125,6 +126,50 @@ final class RouterInstallTest {
         .assertExit(2)
         .assertNeverPrints("secret");
     assertFalse(Files.exists(file()));
+  }
+
+  @Test
+  void acceptsListedServersWhileTheNodesAreDown() {
+    install("--service db.example.com --nodes 127.0.0.1:" + FreePorts.next() + " --allow " + FIRST)
+        .assertExit(0)
+        .assertOutContains("no answer from");
+  }
+
+  @Test
+  void asksForTheOtherNodesIfOnlyOneIsListed() throws Exception {
+    installService("db.example.com", "").assertExit(0).assertOutContains("list all with --nodes");
+    try (var second = new StubNode(0, FIRST, SECOND)) {
+      install("--service db.example.com --nodes " + node.address() + "," + second.address())
+          .assertExit(0)
+          .assertNeverPrints("list all");
+    }
+  }
+
+  @Test
+  void namesTheCauseIfAPortClosesWithoutAnAnswer() throws Exception {
+    try (var other = new ServerSocket(0, 5, InetAddress.ofLiteral("127.0.0.1"))) {
+      Thread.startVirtualThread(() -> closeAfterEachRequest(other));
+      install("--service db.example.com --nodes 127.0.0.1:" + other.getLocalPort())
+          .assertExit(3)
+          .assertErrContains("closed without an answer", "https");
+    }
+  }
+
+  private static void closeAfterEachRequest(ServerSocket listener) {
+    while (!listener.isClosed()) {
+      try (var client = listener.accept()) {
+        client.shutdownOutput();
+        client.getInputStream().readAllBytes();
+      } catch (IOException _) {
+        // The client has left, or the test has ended.
+      }
+    }
+  }
+
+  @Test
+  void refersAnEmptyFileToTheRoutersReference() throws Exception {
+    Files.writeString(file(), "");
+    mpp("router --check --config", file()).assertExit(2).assertErrContains("reference/router.md");
   }
 
   @Test

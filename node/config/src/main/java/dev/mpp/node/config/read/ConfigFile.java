@@ -80,7 +80,7 @@ public final class ConfigFile {
     Path base = Objects.requireNonNull(file.toAbsolutePath().getParent(), "a file has a parent");
     try {
       YamlNode.Mapping tree =
-          YamlTreeParser.parse(text, findings)
+          YamlTreeParser.parse(text, "docs/reference/configuration.md", findings)
               .orElseThrow(() -> new ConfigException(findings.problems(), findings.warnings()));
       ConfigBlock root =
           ConfigBlock.root(tree, new ConfigBlock.FileContext(findings, base, unsafeForRoot));

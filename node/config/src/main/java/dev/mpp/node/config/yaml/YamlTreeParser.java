@@ -40,11 +40,10 @@ public final class YamlTreeParser {
   private static final int MAX_DEPTH = 50;
   private static final Set<String> NULL_WORDS = Set.of("", "~", "null", "Null", "NULL");
   private static final String STANDARD_TAG = "tag:yaml.org,2002:";
-  private static final String EXAMPLE_REMEDY =
-      "start from the example in docs/reference/configuration.md";
 
   private final Parser parser;
   private final ConfigProblemCollector findings;
+  private final String exampleRemedy;
   private final Map<String, Anchored> anchors = new HashMap<>();
 
   /** The characters of all values so far, plus one for each node, with aliases expanded. */
@@ -59,15 +58,21 @@ public final class YamlTreeParser {
     private static final long serialVersionUID = 1L;
   }
 
-  private YamlTreeParser(String text, ConfigProblemCollector findings) {
+  private YamlTreeParser(String text, String referencePage, ConfigProblemCollector findings) {
+    this.exampleRemedy = "start from the example in " + referencePage;
     this.parser = new ParserImpl(new StreamReader(text), new LoaderOptions());
     this.findings = findings;
   }
 
-  /** Returns the top-level mapping, or records an error and returns empty. */
-  public static Optional<Mapping> parse(String text, ConfigProblemCollector findings) {
+  /**
+   * Returns the top-level mapping, or records an error and returns empty.
+   *
+   * @param referencePage the page of the manual that has an example of the file
+   */
+  public static Optional<Mapping> parse(
+      String text, String referencePage, ConfigProblemCollector findings) {
     try {
-      return Optional.of(new YamlTreeParser(text, findings).parseStream());
+      return Optional.of(new YamlTreeParser(text, referencePage, findings).parseStream());
     } catch (MarkedYAMLException e) {
       // The exception's message has a source excerpt, which may contain a secret.
       findings.addError(
@@ -107,7 +112,7 @@ public final class YamlTreeParser {
       root = document;
     }
     if (root == null) {
-      throw abort(Position.START, "the file is empty", EXAMPLE_REMEDY);
+      throw abort(Position.START, "the file is empty", exampleRemedy);
     }
     if (root instanceof Mapping mapping) {
       return mapping;
@@ -115,7 +120,7 @@ public final class YamlTreeParser {
     throw abort(
         root.position(),
         "the file must contain a mapping, but contains " + root.describeType(),
-        EXAMPLE_REMEDY);
+        exampleRemedy);
   }
 
   private YamlNode parseNode(int depth) throws AbortException {
@@ -125,7 +130,7 @@ public final class YamlTreeParser {
       return resolveAlias(event.getAnchor(), position);
     }
     if (depth > MAX_DEPTH) {
-      throw abort(position, "the YAML has more than " + MAX_DEPTH + " levels", EXAMPLE_REMEDY);
+      throw abort(position, "the YAML has more than " + MAX_DEPTH + " levels", exampleRemedy);
     }
     long sizeBefore = size++;
     YamlNode node;

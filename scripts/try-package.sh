@@ -101,6 +101,7 @@ test_adoption() {
   check "observe mode ends" until_true 60 inside mpp service manage --reason adopted
   check "the primary does not start read-only yet" test ! -e "$root/etc/db1.cnf.d/zz-mpp-after-adoption.cnf"
   check "a second run completes the installation" prints "db1.cnf.d/zz-mpp-after-adoption.cnf" inside mpp config install
+  check "so does a second run at site2" inside mpp config install --config /etc/mpp-site2/mpp.yml
   check "a third run changes nothing" prints "Nothing to change" inside mpp config install /root/bundles/hosts/site1
   check "the primary's unit has the stop hook" prints mpp-stop-hook inside systemctl show -P ExecStop db1
   check "site2 becomes ready" until_true 120 prints "site2 ready to take over" inside mpp status
@@ -184,7 +185,7 @@ test_package_lifecycle() {
   check "the router keeps the files of the first version" has_intact_files "$(router_pid)"
   inside systemctl restart mpp-router
   inside systemctl stop mpp mpp-site2 mpp-witness
-  rm -r "$root"/etc/mpp-* "$root"/etc/systemd/system/{mpp-*.service,db1.service.d}
+  rm -r "$root"/etc/mpp-* "$root"/etc/systemd/system/{mpp-*.service,db[12].service.d}
   check "the node exits cleanly" has_unit_property Result success
   check "the node distinguishes a stop from a restart" prints "systemd is stopping the unit" inside journalctl -u mpp
   check "MariaDB's disabled socket is active" start_disabled_socket

@@ -1,6 +1,7 @@
 package dev.mpp.core.check;
 
 import dev.mpp.core.Buildable;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.text.PlainText;
 
 /**
@@ -13,7 +14,7 @@ import dev.mpp.core.text.PlainText;
  * @param fix the remedy as a value that {@code mpp init} can act on; not sent to other nodes
  */
 @Buildable
-public record Finding(Severity severity, CheckId check, String description, String remedy, Fix fix)
+public record Finding(Severity severity, CheckId check, String description, Remedy remedy, Fix fix)
     implements FindingBuilder.With {
   private static final int MAX_TEXT_LENGTH = 800;
 
@@ -29,7 +30,7 @@ public record Finding(Severity severity, CheckId check, String description, Stri
 
   /** Creates a finding that no onboarding step resolves. */
   public Finding(Severity severity, CheckId check, String description, String remedy) {
-    this(severity, check, description, remedy, Fix.OTHER);
+    this(severity, check, description, Remedy.of(remedy), Fix.OTHER);
   }
 
   /** Creates a finding of severity {@link Severity#ERROR}. */
@@ -37,9 +38,17 @@ public record Finding(Severity severity, CheckId check, String description, Stri
     return new Finding(Severity.ERROR, check, description, remedy);
   }
 
+  public static Finding error(CheckId check, String description, Remedy remedy) {
+    return new Finding(Severity.ERROR, check, description, remedy, Fix.OTHER);
+  }
+
   /** Creates a finding of severity {@link Severity#WARNING}. */
   public static Finding warning(CheckId check, String description, String remedy) {
     return new Finding(Severity.WARNING, check, description, remedy);
+  }
+
+  public static Finding warning(CheckId check, String description, Remedy remedy) {
+    return new Finding(Severity.WARNING, check, description, remedy, Fix.OTHER);
   }
 
   /** Creates a finding of severity {@link Severity#NOT_CHECKED}. */
@@ -47,16 +56,20 @@ public record Finding(Severity severity, CheckId check, String description, Stri
     return new Finding(Severity.NOT_CHECKED, check, description, remedy);
   }
 
+  public static Finding notChecked(CheckId check, String description, Remedy remedy) {
+    return new Finding(Severity.NOT_CHECKED, check, description, remedy, Fix.OTHER);
+  }
+
   /** Creates a finding for a condition that was verified to hold. */
   public static Finding passed(CheckId check, String description) {
     return new Finding(Severity.PASSED, check, description, "");
   }
 
-  /** Returns a copy whose description and remedy have at most 800 characters each. */
+  /** Returns a copy whose texts have at most 800 characters each. */
   public Finding truncated() {
     return with()
         .description(PlainText.truncate(description, MAX_TEXT_LENGTH))
-        .remedy(PlainText.truncate(remedy, MAX_TEXT_LENGTH))
+        .remedy(remedy.truncated())
         .build();
   }
 

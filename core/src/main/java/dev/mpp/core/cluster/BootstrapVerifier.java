@@ -1,5 +1,7 @@
 package dev.mpp.core.cluster;
 
+import static dev.mpp.core.model.MppCommand.mpp;
+
 import dev.mpp.core.event.ClusterHistoryStore;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.model.ClusterHistory;
@@ -8,6 +10,7 @@ import dev.mpp.core.model.ClusterHistory.Standing;
 import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.GaleraStatus;
 import dev.mpp.core.model.OperatorResult;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.SiteView.ServerView;
@@ -234,8 +237,8 @@ final class BootstrapVerifier {
       return Optional.of(
           OperatorResult.refused(
               problem,
-              "see %s, or accept the loss with mpp recover %s --force"
-                  .formatted(FaultCode.CLUSTER_OUTDATED.runbook(), member)));
+              Remedy.of("see " + FaultCode.CLUSTER_OUTDATED.runbook())
+                  .then("or accept the loss:", mpp("recover", member, "--force"))));
     }
     if (!dryRun) {
       store.set(new ClusterHistory(history().uuid(), history().acceptedLosses() + 1, List.of()));

@@ -1,5 +1,7 @@
 package dev.mpp.core.cluster;
 
+import static dev.mpp.core.model.MppCommand.mpp;
+
 import dev.mpp.core.event.ClusterHistoryStore;
 import dev.mpp.core.event.ObserverContext;
 import dev.mpp.core.event.OverrideRegistry;
@@ -15,6 +17,7 @@ import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.SiteMaintenance;
 import dev.mpp.core.lease.SwitchoverEntry;
 import dev.mpp.core.model.ClusterView;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.GaleraStatus;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.NetworkAlert;
@@ -22,6 +25,7 @@ import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.PoolViewBuilder;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.PromotionBlocker.Kind;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.SiteId;
@@ -253,13 +257,15 @@ public final class ClusterController implements RunningService {
   private OperatorResult activate(ServerAddress member, boolean dryRun) {
     if (!holding) {
       return OperatorResult.refused(
-          localSite + " does not have the main writer", "mpp switchover --to " + localSite);
+          localSite + " does not have the main writer",
+          Remedy.of(mpp("switchover", service.name(), "--to", localSite)));
     }
     if (writers.indexOf(member) == 0) {
       return OperatorResult.done(member + " is already ACTIVE");
     }
     if (lease.entry().paused().isPresent()) {
-      return OperatorResult.refused(service.name() + " is paused", "mpp resume " + service.name());
+      return OperatorResult.refused(
+          service.name() + " is paused", FaultCode.SERVICE_PAUSED.remedyFor(service.name()));
     }
     List<ServerAddress> chosen = selectWriters(Optional.of(member), Optional.of(localSite));
     if (chosen.indexOf(member) != 0) {
@@ -370,9 +376,7 @@ public final class ClusterController implements RunningService {
     if (disconnected) {
       found.add(
           new PromotionBlocker(
-              Kind.NO_QUORUM,
-              "the node has lost MPP's quorum",
-              "repair the links between the sites (mpp list site)"));
+              Kind.NO_QUORUM, "the node has lost MPP's quorum", PromotionBlocker.REPAIR_LINKS));
     }
     long usable = allMembers().stream().filter(ServerView::isInService).count();
     if (started && usable < writerLimits().min()) {
@@ -380,7 +384,7 @@ public final class ClusterController implements RunningService {
           new PromotionBlocker(
               Kind.POOL_FAIL,
               "usable members: %d, required: %d".formatted(usable, writerLimits().min()),
-              "repair the members that mpp status lists"));
+              Remedy.of("repair the failed members:", mpp("status"))));
     }
     poolFailed = !found.isEmpty();
     if (!started) {
@@ -394,13 +398,15 @@ public final class ClusterController implements RunningService {
           new PromotionBlocker(
               Kind.NO_CANDIDATE,
               "no member at this site can be a writer",
-              "check the members' state, read_only and overrides in mpp status"));
+              Remedy.of("check the members' state, read_only and overrides:", mpp("status"))));
     }
     LeaseEntry entry = lease.entry();
     if (entry.paused().isPresent() && !entry.lastActiveSite().equals(Optional.of(localSite))) {
       found.add(
           new PromotionBlocker(
-              Kind.PAUSED, "the service is paused", "mpp resume " + service.name()));
+              Kind.PAUSED,
+              "the service is paused",
+              FaultCode.SERVICE_PAUSED.remedyFor(service.name())));
     }
     maintenance
         .find(localSite)
@@ -411,7 +417,7 @@ public final class ClusterController implements RunningService {
                     new PromotionBlocker(
                         Kind.SITE_MAINTENANCE,
                         SiteMaintenanceRegistry.describe(localSite, restriction),
-                        "mpp site return " + localSite)));
+                        FaultCode.SITE_MAINTENANCE.remedyFor(localSite))));
     blockers = found;
   }
 
@@ -591,7 +597,7 @@ public final class ClusterController implements RunningService {
                     new PromotionBlocker(
                         Kind.LEASE_HELD,
                         holder + " has the main writer",
-                        "mpp switchover --to " + localSite)));
+                        Remedy.of(mpp("switchover", service.name(), "--to", localSite)))));
     return PoolViewBuilder.builder()
         .service(service.name())
         .name(service.pool().name())

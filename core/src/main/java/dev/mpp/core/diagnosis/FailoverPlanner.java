@@ -130,7 +130,7 @@ public final class FailoverPlanner {
                 blocker ->
                     blocker.kind() == PromotionBlocker.Kind.NOT_SEMI_SYNC_REPLICA
                             && !onlyNeedsAssignment
-                        ? blockers.notInSync()
+                        ? blockers.notInSync(site)
                         : blocker)
             .toList());
   }

@@ -4,9 +4,11 @@ import dev.mpp.core.Buildable;
 import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.FaultCode.Category;
 import dev.mpp.core.model.FaultCode.Condition;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.text.ElapsedTime;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -18,10 +20,8 @@ import java.util.OptionalLong;
  * @param server empty if the fault concerns the whole site
  * @param displayName the subject of the description
  * @param condition the rest of the description, without the detail
- * @param detail the message from the server or operating system; may be empty
+ * @param details the messages from the server or operating system, and other facts
  * @param remedy what to do; empty if the fault clears by itself
- * @param needsLocalCommand whether the remedy includes a server command, which only the node at the
- *     server's site accepts
  */
 @Buildable
 public record Fault(
@@ -30,10 +30,13 @@ public record Fault(
     FaultCode code,
     String displayName,
     Condition condition,
-    String detail,
-    String remedy,
-    boolean needsLocalCommand)
+    List<String> details,
+    Remedy remedy)
     implements FaultBuilder.With {
+
+  public Fault {
+    details = details.stream().filter(detail -> !detail.isEmpty()).toList();
+  }
 
   /** Creates a fault with the code's usual wording. */
   public Fault(
@@ -41,15 +44,9 @@ public record Fault(
       Optional<ServerAddress> server,
       FaultCode code,
       String displayName,
-      String detail,
-      String remedy,
-      boolean needsLocalCommand) {
-    this(site, server, code, displayName, code.condition(), detail, remedy, needsLocalCommand);
-  }
-
-  /** Returns a copy whose remedy is to wait for MPP, which needs no command at any site. */
-  public Fault withAutomaticRemedy(String advice) {
-    return with().remedy(advice).needsLocalCommand(false).build();
+      List<String> details,
+      Remedy remedy) {
+    this(site, server, code, displayName, code.condition(), details, remedy);
   }
 
   /**
@@ -59,13 +56,14 @@ public record Fault(
    */
   public String describe(OptionalLong durationMillis) {
     String summary = summarize(durationMillis);
-    if (detail.isEmpty()) {
+    if (details.isEmpty()) {
       return summary;
     }
+    String detail = String.join("; ", details);
     return isHeadline() ? summary + ": " + detail : summary + " (" + detail + ")";
   }
 
-  /** Like {@link #describe}, but omits the detail. */
+  /** Like {@link #describe}, but omits the details. */
   public String summarize(OptionalLong durationMillis) {
     if (code == FaultCode.SPLIT_BRAIN) {
       return "split brain";
@@ -93,19 +91,6 @@ public record Fault(
   /** Whether the status line starts with this fault, because other faults follow from it. */
   public boolean isHeadline() {
     return code == FaultCode.SPLIT_BRAIN || code == FaultCode.SITE_ISOLATED;
-  }
-
-  /** Returns the remedy worded for an operator at the given site. */
-  public String remedyAt(SiteId operatorSite) {
-    return site.equals(operatorSite) ? remedy : remoteRemedy();
-  }
-
-  /**
-   * Returns the remedy for an operator at another site, naming the host on which server commands
-   * always work. From any other host, they require TLS and an operator certificate.
-   */
-  public String remoteRemedy() {
-    return needsLocalCommand ? "on the MPP host of " + site + ": " + remedy : remedy;
   }
 
   /**

@@ -35,21 +35,13 @@ public final class ServerDiagnosis {
    *
    * @param displayName how the fault's description names the server
    */
-  static Optional<Fault> findFault(SiteId site, ServerView server, String displayName) {
+  public static Optional<Fault> findFault(SiteId site, ServerView server, String displayName) {
     return new ServerDiagnosis(server, new ServerFaults(site, server, displayName)).diagnose();
   }
 
   /** Returns the most important fault of a server, for a caller that shows no description. */
   public static Optional<Fault> findFault(SiteId site, ServerView server) {
     return findFault(site, server, "");
-  }
-
-  /**
-   * Returns the remedy for a server's fault, or an empty string if it has none or the fault clears
-   * by itself.
-   */
-  public static String findRemedy(SiteId site, ServerView server) {
-    return findFault(site, server).map(Fault::remedy).orElse("");
   }
 
   /** Returns whether a failed server responds again and shows no other fault. */
@@ -84,11 +76,7 @@ public final class ServerDiagnosis {
           .or(() -> view.facts().flatMap(this::diagnoseDespiteSuccessfulPoll));
     }
     return view.pollFailure()
-        .filter(
-            failure ->
-                isFailing()
-                    || failure == PollFailure.APPLIER_BUSY
-                    || (view.state() == ServerState.ACTIVE && failure.indicatesServerDown()))
+        .filter(this::isFault)
         .map(faults::ofPollFailure)
         .or(() -> view.facts().flatMap(this::diagnoseReportedCause))
         .or(this::diagnoseState)
@@ -103,6 +91,13 @@ public final class ServerDiagnosis {
         && view.facts()
             .filter(facts -> facts.integrity().risks().containsKey(ConsistencyRisk.REVERT_MISMATCH))
             .isPresent();
+  }
+
+  /** A server that refuses connections is down, whether or not its polls are critical yet. */
+  private boolean isFault(PollFailure failure) {
+    return isFailing()
+        || failure == PollFailure.APPLIER_BUSY
+        || (view.isInService() && failure.indicatesServerDown());
   }
 
   private boolean isFailing() {

@@ -1,5 +1,7 @@
 package dev.mpp.core.diagnosis;
 
+import static dev.mpp.core.model.MppCommand.forServer;
+import static dev.mpp.core.model.MppCommand.mpp;
 import static dev.mpp.core.text.ConnectFailureMessage.withoutHost;
 
 import dev.mpp.core.model.BinlogProblem;
@@ -10,20 +12,25 @@ import dev.mpp.core.model.FaultCode.Condition;
 import dev.mpp.core.model.GaleraStatus;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.HoldPurpose;
+import dev.mpp.core.model.MppCommand;
 import dev.mpp.core.model.PollFailure;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.ReplicationIntegrity;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.ServerView;
+import java.util.List;
 import java.util.Optional;
 
 /**
  * Words the faults of one server and chooses their remedies. {@link ServerDiagnosis} decides which
- * fault applies. In a remedy, {@code {}} stands for the server's address.
+ * fault applies. In a remedy, {@code HOST:PORT} stands for the server's address.
  *
  * @param displayName how the descriptions name the server
  */
 record ServerFaults(SiteId site, ServerView view, String displayName) {
+  private static final MppCommand RECOVER = forServer("recover HOST:PORT");
+
   Fault cannotBeFenced() {
     return of(FaultCode.FENCE_FAILED, "MPP lacks the privileges to fence it");
   }
@@ -39,27 +46,29 @@ record ServerFaults(SiteId site, ServerView view, String displayName) {
     return of(
             FaultCode.CLUSTER_MISMATCH,
             "MPP does not support asynchronous replication into a cluster",
-            "stop and remove the replication channel on {}")
+            "stop and remove the replication channel on HOST:PORT")
         .withCondition(Condition.is("an asynchronous replica"));
   }
 
   /** Describes a server that an operator or a running command keeps in a failed state. */
   Fault forcedFailed() {
-    return needingLocalCommand(
+    return of(
         view.isSeeding() ? FaultCode.SERVER_SEEDING : FaultCode.SERVER_OVERRIDE,
         view.override().orElseThrow().reason(),
         view.holdPurpose()
             .map(ServerFaults::resumeRemedy)
-            .orElse(usualRemedy(FaultCode.SERVER_OVERRIDE)));
+            .orElse(FaultCode.SERVER_OVERRIDE.remedy()));
   }
 
   /** Returns the remedy that resumes the command which keeps a server in a failed state. */
-  private static String resumeRemedy(HoldPurpose purpose) {
-    return switch (purpose) {
-      case ADD, ADD_COPY -> "if the command is no longer running: mpp server add {}";
-      case RESEED -> "if the reseed is no longer running: mpp rejoin {} --reseed --admin root";
-      case REMOVE -> "if the command is no longer running: mpp server remove {}";
-    };
+  private static Remedy resumeRemedy(HoldPurpose purpose) {
+    return Remedy.of(
+        "if the command is no longer running, run",
+        switch (purpose) {
+          case ADD, ADD_COPY -> mpp("server add HOST:PORT").copyingData();
+          case RESEED -> MppCommand.reseed();
+          case REMOVE -> forServer("server remove HOST:PORT");
+        });
   }
 
   /** Prefers the remedy for the server's own error, if the server sent one. */
@@ -70,7 +79,7 @@ record ServerFaults(SiteId site, ServerView view, String displayName) {
         view.pollFailure()
             .filter(PollFailure::provesServerAlive)
             .map(failure -> ofPollFailure(failure).remedy())
-            .orElse(usualRemedy(FaultCode.POLLS_FAILING)));
+            .orElse(FaultCode.POLLS_FAILING.remedy()));
   }
 
   Fault down() {
@@ -79,24 +88,39 @@ record ServerFaults(SiteId site, ServerView view, String displayName) {
 
   Fault unresponsive() {
     return of(
-        FaultCode.SERVER_UNREACHABLE, withoutHost(view.message()), "restart the server at {}");
+        FaultCode.SERVER_UNREACHABLE,
+        withoutHost(view.message()),
+        "restart the server at HOST:PORT");
+  }
+
+  Fault disconnected() {
+    return of(
+            FaultCode.REPLICATION_STOPPED,
+            "",
+            Remedy.ifPersistent(mpp("journal --kind replication").at(site)))
+        .withCondition(Condition.is("not connected to its source"));
   }
 
   Fault respondsAgain() {
-    return needingLocalCommand(
-        FaultCode.RECOVERING, "it responds again, and MPP is waiting for it to stay healthy");
+    return of(FaultCode.RECOVERING, "it responds again, and MPP is waiting for it to stay healthy");
   }
 
   Fault beingChecked() {
-    return of(FaultCode.RECOVERING, withoutHost(view.message()), "");
+    return of(
+        FaultCode.RECOVERING,
+        view.consecutiveFailures() > 0 ? withoutHost(view.message()) : "MPP is checking it",
+        "");
   }
 
   Fault awaitsManualRecovery(String detail) {
-    return needingLocalCommand(FaultCode.RECOVERING, detail, "mpp recover {}");
+    return of(FaultCode.RECOVERING, detail, Remedy.of(RECOVER));
   }
 
   Fault needsAttention(String problem) {
-    return of(FaultCode.NEEDS_ATTENTION, problem, "follow the message for {} in mpp status --all");
+    return of(
+        FaultCode.NEEDS_ATTENTION,
+        problem,
+        Remedy.of("follow the server's message:", mpp("status --all")));
   }
 
   Fault lacksDeadManSwitch() {
@@ -109,24 +133,29 @@ record ServerFaults(SiteId site, ServerView view, String displayName) {
    * @param lockQueue describes the sessions that wait for a lock; may be empty
    */
   Fault cannotCommit(CommitProbe probe, String lockQueue) {
-    return of(
-        FaultCode.COMMITS_FAILING,
-        probe.detail() + (lockQueue.isEmpty() ? "" : "; " + lockQueue),
+    Remedy remedy =
         switch (probe.delay()) {
-          case LOCK -> "end the session that holds the lock on {}";
-          case LARGE_TRANSACTION -> "wait for the large transaction on {}";
-          case SLOW -> "wait, and check the disk and load of {}";
-          case DATA_VOLUME_HUNG, BINLOG_VOLUME_HUNG -> "repair the storage of {}";
-          case UNKNOWN -> usualRemedy(FaultCode.COMMITS_FAILING);
-        });
+          case LOCK -> Remedy.of("end the session that holds the lock on HOST:PORT");
+          case LARGE_TRANSACTION -> Remedy.of("wait for the large transaction on HOST:PORT");
+          case SLOW -> Remedy.of("wait, and check the disk and load of HOST:PORT");
+          case DATA_VOLUME_HUNG, BINLOG_VOLUME_HUNG -> Remedy.of("repair the storage of HOST:PORT");
+          case UNKNOWN ->
+              probe.diskFull()
+                  ? Remedy.of("free disk space on HOST:PORT")
+                  : FaultCode.COMMITS_FAILING.remedy();
+        };
+    return of(FaultCode.COMMITS_FAILING, "", remedy)
+        .withDetails(List.of(probe.detail(), lockQueue));
   }
 
   Fault hasUnloggedRows(ReplicationIntegrity integrity) {
-    return needingLocalCommand(
+    return of(
             FaultCode.DATA_INCONSISTENT,
             "only its tables hold them",
-            "back up the tables of {}, %sthen run mpp rejoin {} --reseed --admin root"
-                .formatted(integrity.isBinlogOff() ? "restart that server, " : ""))
+            Remedy.of(
+                "back up the tables of HOST:PORT, %sthen run"
+                    .formatted(integrity.isBinlogOff() ? "restart that server, " : ""),
+                MppCommand.reseed()))
         .withCondition(
             new Condition(
                 "has rows that it wrote without a binary log",
@@ -134,20 +163,21 @@ record ServerFaults(SiteId site, ServerView view, String displayName) {
   }
 
   Fault ofBinlogProblem(BinlogProblem problem) {
-    return of(FaultCode.BINLOG_UNUSABLE, problem.cause(), "on {}: " + problem.remedy());
+    return of(FaultCode.BINLOG_UNUSABLE, problem.cause(), "on HOST:PORT: " + problem.remedy());
   }
 
   /** Maps each poll failure to its fault and remedy. */
   Fault ofPollFailure(PollFailure failure) {
     String shortDescription = failure.summary();
-    String privilegeRemedy = "restore the privileges of MPP's account: mpp mysql prepare {}";
+    Remedy privilegeRemedy =
+        Remedy.of("restore the privileges of MPP's account:", mpp("mysql prepare HOST:PORT"));
     return switch (failure) {
       case REFUSED, SHUTTING_DOWN -> of(FaultCode.SERVER_DOWN, shortDescription, startRemedy());
       case FIREWALLED ->
           of(
               FaultCode.SERVER_UNREACHABLE,
               shortDescription,
-              "allow the MPP hosts in the firewall of {}, or start the server if it has stopped");
+              "allow the MPP hosts in the firewall of HOST:PORT, or start the server if it has stopped");
       case UNRESOLVED ->
           of(
               FaultCode.SERVER_UNREACHABLE,
@@ -158,37 +188,42 @@ record ServerFaults(SiteId site, ServerView view, String displayName) {
           of(
               FaultCode.SERVER_UNREACHABLE,
               shortDescription,
-              "check the load and disk of {}, or restart the server");
+              "check the load and disk of HOST:PORT, or restart the server");
       case APPLIER_BUSY ->
           of(
               FaultCode.REPLICATION_LAG,
               "it is applying a large transaction or long statement, or it is overloaded",
-              "check SHOW PROCESSLIST at {}: end expensive queries, but wait for a busy applier, because a restart would repeat its work");
+              "check SHOW PROCESSLIST at HOST:PORT: end expensive queries, but wait for a busy applier, because a restart would repeat its work");
       case OVERLOADED ->
           of(
               FaultCode.SERVER_UNREACHABLE,
               shortDescription,
-              "find the expensive queries with SHOW PROCESSLIST on {}, and check its disk");
+              "find the expensive queries with SHOW PROCESSLIST on HOST:PORT, and check its disk");
       case TOO_MANY_CONNECTIONS -> of(FaultCode.CONNECTIONS_EXHAUSTED, shortDescription);
       case ACCOUNT_LIMIT ->
           of(
               FaultCode.CONNECTIONS_EXHAUSTED,
               shortDescription,
-              "raise MAX_USER_CONNECTIONS of MPP's account at {}");
+              "raise MAX_USER_CONNECTIONS of MPP's account at HOST:PORT");
       case AUTHENTICATION -> of(FaultCode.LOGIN_REFUSED, shortDescription);
       case MISSING_PRIVILEGES -> of(FaultCode.LOGIN_REFUSED, shortDescription, privilegeRemedy);
       case HOST_DENIED ->
           of(
               FaultCode.LOGIN_REFUSED,
               shortDescription,
-              "run mariadb-admin flush-hosts (MySQL: mysqladmin) on {}; then " + privilegeRemedy);
+              Remedy.of("run mariadb-admin flush-hosts (MySQL: mysqladmin) on HOST:PORT")
+                  .then(privilegeRemedy.withPrefix("then")));
       case TLS, UNENCRYPTED, IDENTITY_UNVERIFIED ->
           of(
               FaultCode.LOGIN_REFUSED,
               shortDescription,
-              "fix the TLS setup of {} (see mpp mysql check)");
+              Remedy.of(
+                  "fix the TLS setup that this check reports:", mpp("mysql check HOST:PORT")));
       case OFFLINE_MODE ->
-          of(FaultCode.SERVER_FAILED, shortDescription, "run SET GLOBAL offline_mode = OFF on {}");
+          of(
+              FaultCode.SERVER_FAILED,
+              shortDescription,
+              "run SET GLOBAL offline_mode = OFF on HOST:PORT");
       case QUERY_FAILED, UNSUPPORTED -> of(FaultCode.SERVER_FAILED, withoutHost(view.message()));
     };
   }
@@ -197,61 +232,64 @@ record ServerFaults(SiteId site, ServerView view, String displayName) {
   Fault ofCause(HealthCause cause) {
     String detail = withoutHost(cause.detail().isEmpty() ? view.message() : cause.detail());
     return switch (cause.kind()) {
-      case ERRANT_TRANSACTIONS -> needingLocalCommand(FaultCode.ERRANT_TRANSACTIONS, detail);
+      case ERRANT_TRANSACTIONS ->
+          of(FaultCode.ERRANT_TRANSACTIONS, cause.detail().isEmpty() ? detail : "GTIDs " + detail);
       case REPLICATION_LAG -> of(FaultCode.REPLICATION_LAG, detail, lagRemedy());
       case PROMOTION_FAILED ->
-          needingLocalCommand(
+          of(
               FaultCode.CANNOT_PROMOTE,
               detail,
-              "fix the reported error, unless it is a timeout; then run mpp recover {}");
-      case HOLD_DOWN -> needingLocalCommand(FaultCode.RECOVERING, detail);
+              Remedy.of("fix the reported error, unless it is a timeout")
+                  .then("then run", RECOVER));
+      case HOLD_DOWN -> of(FaultCode.RECOVERING, detail);
       case MANUAL_RECOVERY -> awaitsManualRecovery(detail);
       case REPLICATION_PENDING ->
           of(
               FaultCode.REPLICATION_STOPPED,
               detail,
-              "wait for MPP to start its replication; if this persists, run mpp journal --kind replication --at "
-                  + site);
+              Remedy.of("wait for MPP to start its replication")
+                  .then(Remedy.ifPersistent(mpp("journal --kind replication").at(site))));
       case REJOIN_REQUIRED ->
-          needingLocalCommand(FaultCode.REPLICATION_STOPPED, detail, "mpp rejoin {} --admin root");
-      case SOURCE_UNREACHABLE ->
-          needingLocalCommand(
+          of(
               FaultCode.REPLICATION_STOPPED,
               detail,
-              "make sure that {} can connect and log in to its source, then run mpp recover {}");
+              Remedy.of(forServer("rejoin HOST:PORT --admin root")));
+      case SOURCE_UNREACHABLE ->
+          of(
+              FaultCode.REPLICATION_STOPPED,
+              detail,
+              Remedy.of("make sure that HOST:PORT can connect and log in to its source")
+                  .then("if it then stays failed, run", RECOVER));
       case OTHER, UNREACHABLE_BUT_SERVING, UNEXPECTED_ACK, COMMITS_STALLED ->
-          needingLocalCommand(FaultCode.REPLICATION_STOPPED, detail);
+          of(FaultCode.REPLICATION_STOPPED, detail);
     };
   }
 
   /** Maps a consistency risk to its fault, or to empty if a promotion blocker reports it. */
   Optional<Fault> ofRisk(ConsistencyRisk risk, ReplicationIntegrity integrity) {
-    String remedy = risk.remedyFor(view.address());
+    Remedy remedy = risk.remedy();
     return switch (risk) {
       case FILTERING_CHANGES, SKIPPED_CHANGES, GTID_REUSE, FORCED_RECOVERY, OTHER ->
-          Optional.of(
-              needingLocalCommand(FaultCode.DATA_INCONSISTENT, integrity.missingRowCauses()));
+          Optional.of(of(FaultCode.DATA_INCONSISTENT, integrity.missingRowCauses()));
       // Until another server has taken over, this server's data is the reference.
       case UNLOGGED_WRITES -> Optional.empty();
       case BINLOG_GAP ->
           Optional.of(
-              needingLocalCommand(
+              of(
                   FaultCode.BINLOG_UNUSABLE,
                   "applied transactions are missing from the log: " + integrity.causeOf(risk),
                   remedy));
       case GTID_STRICT_MODE_OFF, RECOVERED_XA ->
-          Optional.of(
-              needingLocalCommand(FaultCode.DATA_INCONSISTENT, integrity.causeOf(risk), remedy));
+          Optional.of(of(FaultCode.DATA_INCONSISTENT, integrity.causeOf(risk), remedy));
       case UNVERIFIED_REVERT ->
           Optional.of(
-              needingLocalCommand(
+              of(
                   FaultCode.RECOVERING,
                   "its reverted rows have not been compared with the ACTIVE server's yet",
                   remedy));
       case REVERT_MISMATCH ->
           Optional.of(
-              needingLocalCommand(
-                      FaultCode.DATA_INCONSISTENT, "its reverted rows do not match", remedy)
+              of(FaultCode.DATA_INCONSISTENT, "its reverted rows do not match", remedy)
                   .withCondition(
                       new Condition(
                           "differs from the ACTIVE server",
@@ -261,21 +299,21 @@ record ServerFaults(SiteId site, ServerView view, String displayName) {
     };
   }
 
-  private String lagRemedy() {
+  private Remedy lagRemedy() {
     boolean delayed =
         view.facts()
             .filter(
                 facts -> !facts.integrity().causeOf(ConsistencyRisk.REPLICATION_DELAY).isEmpty())
             .isPresent();
     return delayed
-        ? "on {}: " + ConsistencyRisk.REPLICATION_DELAY.remedy()
-        : usualRemedy(FaultCode.REPLICATION_LAG);
+        ? ConsistencyRisk.REPLICATION_DELAY.remedy().withPrefix("on HOST:PORT:")
+        : FaultCode.REPLICATION_LAG.remedy();
   }
 
   /** Returns advice on how to start this database server. */
   private String startRemedy() {
     if (view.facts().flatMap(ServerFacts::galera).isPresent()) {
-      return "start the database at {} if other members are running; otherwise see "
+      return "start the database at HOST:PORT if other members are running; otherwise see "
           + FaultCode.CLUSTER_NO_WRITER.runbook();
     }
     boolean mariaDb = view.facts().filter(ServerFacts::isMariaDb).isPresent();
@@ -283,31 +321,22 @@ record ServerFaults(SiteId site, ServerView view, String displayName) {
         .formatted(view.address(), mariaDb ? "mariadb" : "mysql");
   }
 
-  private String usualRemedy(FaultCode code) {
-    return code.remedyFor(site, view.address());
-  }
-
   /** Creates a fault with the code's usual remedy. */
   Fault of(FaultCode code, String detail) {
-    return of(code, detail, usualRemedy(code));
+    return of(code, detail, code.remedy());
   }
 
   private Fault of(FaultCode code, String detail, String remedy) {
-    return createFault(code, detail, remedy, false);
+    return of(code, detail, Remedy.of(remedy));
   }
 
-  private Fault needingLocalCommand(FaultCode code, String detail) {
-    return needingLocalCommand(code, detail, usualRemedy(code));
-  }
-
-  private Fault needingLocalCommand(FaultCode code, String detail, String remedy) {
-    return createFault(code, detail, remedy, true);
-  }
-
-  private Fault createFault(
-      FaultCode code, String detail, String remedy, boolean needsLocalCommand) {
-    String filled = remedy.replace("{}", view.address().toString());
+  private Fault of(FaultCode code, String detail, Remedy remedy) {
     return new Fault(
-        site, Optional.of(view.address()), code, displayName, detail, filled, needsLocalCommand);
+        site,
+        Optional.of(view.address()),
+        code,
+        displayName,
+        List.of(detail),
+        remedy.forServer(site, view.address()));
   }
 }

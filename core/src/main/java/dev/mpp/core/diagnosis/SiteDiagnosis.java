@@ -5,12 +5,16 @@ import static dev.mpp.core.text.ConnectFailureMessage.withoutHost;
 import dev.mpp.core.lease.SiteMaintenance;
 import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.FaultCode.Condition;
+import dev.mpp.core.model.MppCommand;
 import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.PollFailure;
+import dev.mpp.core.model.Problem;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.PromotionBlocker.Kind;
 import dev.mpp.core.model.PromotionPurpose;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.ServerFacts;
+import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.PoolView;
@@ -45,10 +49,11 @@ public final class SiteDiagnosis {
   /** Returns the fault for a site or witness without a recent view. */
   public static Fault ofUnreachableSite(SiteId site, boolean witness) {
     String displayName =
-        !witness ? site.name() : site.name().equals("witness") ? "the witness" : "witness " + site;
-    String remedy = FaultCode.SITE_UNREACHABLE.remedyFor(site);
-    return new Fault(
-        site, Optional.empty(), FaultCode.SITE_UNREACHABLE, displayName, "", remedy, false);
+        site.name().equals("witness") && witness
+            ? "the witness"
+            : (witness && !site.name().startsWith("witness") ? "witness " : "") + site;
+    FaultCode code = FaultCode.SITE_UNREACHABLE;
+    return ofSite(site, code, "", code.remedyFor(site)).withDisplayName(displayName);
   }
 
   /** Like {@link #ofUnreachableSite}, with the cause if the observer's handshakes fail. */
@@ -56,7 +61,7 @@ public final class SiteDiagnosis {
     Fault fault = ofUnreachableSite(site, witness);
     return observer
         .findHandshakeFailure(site)
-        .map(failure -> fault.with().detail(failure.problem()).remedy(failure.remedy()).build())
+        .map(failure -> fault.withDetails(failure.clauses()).withRemedy(failure.remedy()))
         .orElse(fault);
   }
 
@@ -73,8 +78,14 @@ public final class SiteDiagnosis {
         : fault;
   }
 
-  private static Fault ofSite(SiteId site, FaultCode code, String detail, String remedy) {
-    return new Fault(site, Optional.empty(), code, site.name(), detail, remedy, false);
+  private static Fault ofSite(SiteId site, FaultCode code, String detail, Remedy remedy) {
+    return new Fault(site, Optional.empty(), code, site.name(), List.of(detail), remedy);
+  }
+
+  /** Returns the fault of a site whose problem supplies the code, the details and the remedy. */
+  private static Fault ofSite(SiteId site, Problem problem) {
+    return ofSite(site, problem.code(), "", problem.remedy())
+        .withDetails(problem.clauses().stream().map(clause -> withoutHost(clause)).toList());
   }
 
   /**
@@ -86,9 +97,7 @@ public final class SiteDiagnosis {
   public static List<Fault> ofPool(SiteId site, PoolView pool, boolean isActiveSite) {
     List<Fault> faults = new ArrayList<>();
     for (ServerView view : pool.servers()) {
-      String displayName =
-          pool.servers().size() == 1 ? site + "'s database" : view.address() + " at " + site;
-      ServerDiagnosis.findFault(site, view, displayName).ifPresent(faults::add);
+      ServerDiagnosis.findFault(site, view, nameServer(site, pool, view)).ifPresent(faults::add);
     }
     faults.sort(Comparator.comparing(Fault::code));
     boolean hasServerFault = faults.stream().anyMatch(fault -> !fault.affectsOnlyReadiness());
@@ -108,13 +117,39 @@ public final class SiteDiagnosis {
           .filter(
               blocker ->
                   !UNREPORTED_BLOCKERS.contains(blocker.kind())
-                      // The server's own fault reports its hold-down.
+                      // The server's own fault reports its hold-down or its checks.
                       && !(blocker.kind() == Kind.HOLD_DOWN && blocker.server().isPresent())
+                      && faults.stream()
+                          .noneMatch(
+                              fault ->
+                                  fault.code() == FaultCode.RECOVERING
+                                      && fault.server().equals(blocker.server()))
                       && !(allServersFaulty && blocker.kind() == Kind.NOT_IN_SYNC))
           .findFirst()
           .ifPresent(blocker -> faults.add(ofBlocker(site, pool, blocker)));
     }
     return faults;
+  }
+
+  private static String nameServer(SiteId site, PoolView pool, ServerView view) {
+    return pool.servers().size() == 1 ? site + "'s database" : view.address() + " at " + site;
+  }
+
+  /**
+   * Returns a fault for each STANDBY server that has lost the connection to its source, and has not
+   * failed yet. These are faults only while the source works.
+   */
+  public static List<Fault> ofDisconnectedReplicas(SiteId site, PoolView pool) {
+    return pool.servers().stream()
+        .filter(view -> view.state() == ServerState.STANDBY && view.pollFailure().isEmpty())
+        .filter(
+            view ->
+                view.facts()
+                    .filter(
+                        facts -> facts.replication().isPresent() && !facts.isConnectedToSource())
+                    .isPresent())
+        .map(view -> new ServerFaults(site, view, nameServer(site, pool, view)).disconnected())
+        .toList();
   }
 
   /** Returns the faults for a pool's network alerts. A few failed probes are not a fault yet. */
@@ -123,72 +158,38 @@ public final class SiteDiagnosis {
   }
 
   private static Optional<Fault> ofAlert(SiteId site, NetworkAlert alert) {
-    String address = site + "'s service address";
+    Fault fault = ofSite(site, alert.problem());
+    Fault ofAddress = fault.withDisplayName(site + "'s service address");
     return switch (alert.kind()) {
-      case SPLIT_BRAIN -> ofAlert(site, alert, FaultCode.SPLIT_BRAIN, site.name());
-      case ISOLATED -> ofAlert(site, alert, FaultCode.SITE_ISOLATED, site.name());
+      case SPLIT_BRAIN, ISOLATED, INDEPENDENT_PATH_DOWN, OTHER -> Optional.of(fault);
       case ISOLATION_HOLD_DOWN ->
-          ofAlert(site, alert, FaultCode.RECOVERING, site.name())
-              .map(fault -> fault.withCondition(Condition.is("recovering from isolation")));
-      case INDEPENDENT_PATH_DOWN ->
-          ofAlert(site, alert, FaultCode.INDEPENDENT_PATH_DOWN, site.name());
-      case OTHER -> ofAlert(site, alert, FaultCode.NEEDS_ATTENTION, site.name());
-      case ADDRESS_FAILING -> ofAlert(site, alert, FaultCode.ADDRESS_FAILING, address);
+          Optional.of(fault.withCondition(Condition.is("recovering from isolation")));
+      case ADDRESS_FAILING, ADDRESS_HOLD_DOWN -> Optional.of(ofAddress);
       case ADDRESS_PARTLY_FAILING ->
-          ofAlert(site, alert, FaultCode.ADDRESS_FAILING, address)
-              .map(fault -> fault.withCondition(Condition.is("partly unreachable")));
-      case ADDRESS_HOLD_DOWN -> ofAlert(site, alert, FaultCode.RECOVERING, address);
+          Optional.of(ofAddress.withCondition(Condition.is("partly unreachable")));
       case FORMER_WRITER_WRITABLE ->
-          ofAlert(site, alert, FaultCode.FENCE_FAILED, "the former ACTIVE server")
-              .map(fault -> fault.withCondition(Condition.is("still writable")));
+          Optional.of(
+              fault
+                  .withDisplayName("the former ACTIVE server")
+                  .withCondition(new Condition("is still writable", "has stayed writable")));
       case CHECKPOINTS_FAILING, ADDRESS_NOT_CHECKED -> Optional.empty();
     };
   }
 
-  private static Optional<Fault> ofAlert(
-      SiteId site, NetworkAlert alert, FaultCode code, String displayName) {
-    boolean needsLocalCommand = code == FaultCode.SPLIT_BRAIN;
-    return Optional.of(
-        new Fault(
-            site,
-            Optional.empty(),
-            code,
-            displayName,
-            alert.detail(),
-            alert.remedy(),
-            needsLocalCommand));
-  }
-
   private static Fault ofBlocker(SiteId site, PoolView pool, PromotionBlocker blocker) {
-    return switch (blocker.kind()) {
-      case NOT_IN_SYNC -> {
-        String remedy = "if this persists, run mpp ready --blockers " + pool.service() + " " + site;
-        yield pool.servers().stream()
-                .flatMap(view -> view.facts().stream())
-                .anyMatch(ServerFacts::isReplicating)
-            ? ofSite(site, FaultCode.REPLICATION_LAG, describeLag(pool), remedy)
-            : ofSite(
-                site,
-                FaultCode.SITE_NOT_ELIGIBLE,
-                "it is not replicating and may be missing acknowledged commits",
-                remedy);
-      }
-      case HOLD_DOWN ->
-          ofSite(site, FaultCode.RECOVERING, withoutHost(blocker.description()), blocker.remedy());
-      default -> {
-        // The remedies of other blockers already name the site.
-        boolean hasConsistencyRisk = blocker.kind() == Kind.INCOMPLETE_DATA;
-        String detail = withoutHost(blocker.description());
-        yield new Fault(
-            site,
-            Optional.empty(),
-            FaultCode.SITE_NOT_ELIGIBLE,
-            site.name(),
-            detail,
-            blocker.remedy(),
-            hasConsistencyRisk);
-      }
-    };
+    if (blocker.kind() != Kind.NOT_IN_SYNC) {
+      return ofSite(site, blocker.problem());
+    }
+    Remedy remedy = Remedy.ifPersistent(MppCommand.blockers(pool.service(), site));
+    boolean replicates =
+        pool.servers().stream()
+            .filter(view -> view.pollFailure().isEmpty())
+            .flatMap(view -> view.facts().stream())
+            .anyMatch(ServerFacts::isReplicating);
+    return replicates
+        ? ofSite(site, FaultCode.REPLICATION_LAG, describeLag(pool), remedy)
+        : ofSite(site, FaultCode.SITE_NOT_ELIGIBLE, "", remedy)
+            .withCondition(Condition.is("not replicating"));
   }
 
   /**

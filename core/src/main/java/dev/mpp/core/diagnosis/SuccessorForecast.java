@@ -5,9 +5,11 @@ import static dev.mpp.core.text.ElapsedTime.formatNanosAsSeconds;
 import dev.mpp.core.diagnosis.FailoverPlan.KnownState;
 import dev.mpp.core.diagnosis.FailoverPlan.PlanSettings;
 import dev.mpp.core.event.SuccessorRanking;
+import dev.mpp.core.model.MppCommand;
 import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.PromotionPurpose;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.PoolView;
 import java.util.ArrayList;
@@ -82,10 +84,10 @@ public final class SuccessorForecast {
                         PromotionBlocker.Kind.NO_QUORUM, reason, GaleraQuorum.REMEDY)));
     findMissingProof(site).ifPresent(blockers::add);
     if (known.activeSite().isPresent() && !known.entry().inSyncSites().contains(site)) {
-      findExceededRpoBound().ifPresent(blockers::add);
+      findExceededRpoBound(site).ifPresent(blockers::add);
     }
     if (scenario.isOutsideQuorum(site)) {
-      String remedy = "repair the links between the sites (mpp list site)";
+      Remedy remedy = PromotionBlocker.REPAIR_LINKS;
       blockers.add(
           new PromotionBlocker(
               PromotionBlocker.Kind.NO_QUORUM,
@@ -104,7 +106,7 @@ public final class SuccessorForecast {
           new PromotionBlocker(
               PromotionBlocker.Kind.UNREACHABLE,
               description,
-              "query a node that can reach the site (mpp list site)"));
+              Remedy.of("query a node that can reach the site:", MppCommand.LIST_SITES)));
     }
     List<PromotionBlocker> blockers = new ArrayList<>(findReported(site));
     // Use the queried node's lease entry: the site may not know yet that it has left the in-sync
@@ -114,7 +116,7 @@ public final class SuccessorForecast {
         && !inSync.isEmpty()
         && !inSync.contains(site)
         && blockers.stream().noneMatch(blocker -> NOT_IN_SYNC_BLOCKERS.contains(blocker.kind()))) {
-      blockers.add(notInSync());
+      blockers.add(notInSync(site));
     }
     return blockers;
   }
@@ -149,13 +151,15 @@ public final class SuccessorForecast {
                     ("without a working independent path to %s, MPP cannot distinguish a site"
                             + " failure from a link failure")
                         .formatted(activeSite),
-                    ("add a witness or independent-paths (docs/concepts/deployments.md#topologies); after a"
-                            + " site failure: mpp takeover %s --force")
-                        .formatted(settings.service())));
+                    Remedy.of(
+                            "add a witness or independent-paths (docs/concepts/deployments.md#topologies)")
+                        .then(
+                            "after a site failure, run",
+                            MppCommand.takeover(settings.service(), site))));
   }
 
   /** A lost site can keep committing for up to one lease duration after it was last observed. */
-  private Optional<PromotionBlocker> findExceededRpoBound() {
+  private Optional<PromotionBlocker> findExceededRpoBound(SiteId site) {
     return settings
         .rpoBound()
         .filter(
@@ -168,18 +172,21 @@ public final class SuccessorForecast {
                     ("commits made during the failed site's last lease (%s) may be lost, which"
                             + " exceeds the RPO bound of %s")
                         .formatted(formatNanosAsSeconds(settings.timing().durationNanos()), bound),
-                    "restore the failed site, or accept the loss: mpp takeover %s --force"
-                        .formatted(settings.service())));
+                    Remedy.of("restore the failed site")
+                        .then(
+                            "or accept the loss:", MppCommand.takeover(settings.service(), site))));
   }
 
-  PromotionBlocker notInSync() {
+  PromotionBlocker notInSync(SiteId site) {
     return new PromotionBlocker(
         PromotionBlocker.Kind.NOT_IN_SYNC,
-        "the site may be missing acknowledged commits of epoch %d; only %s has them all"
-            .formatted(known.entry().epoch(), known.entry().inSyncSites()),
+        "it is not in sync, and may lack acknowledged commits of "
+            + known.entry().describeInSyncSites(),
         known.entry().inSyncSites().size() > 1
-            ? ("this site replicates asynchronously; restore one of those sites, or accept the loss of what has not reached this one: mpp takeover %s --force")
-                .formatted(settings.service())
-            : "wait for the site to catch up (mpp status)");
+            ? Remedy.of("restore one of those sites")
+                .then(
+                    "or accept the loss of what has not reached this site:",
+                    MppCommand.takeover(settings.service(), site))
+            : Remedy.of("wait for the site to catch up"));
   }
 }

@@ -1,7 +1,7 @@
 package dev.mpp.core.event;
 
 import dev.mpp.core.lease.LeaseClock;
-import dev.mpp.core.model.HandshakeFailure;
+import dev.mpp.core.model.Problem;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
@@ -30,7 +30,7 @@ public final class PeerState {
   public SiteEvent.@Nullable RejectedByPeer rejection;
 
   /** Why the peer cannot be connected although it answers. For display only. */
-  public Optional<HandshakeFailure> handshakeFailure = Optional.empty();
+  public Optional<Problem> handshakeFailure = Optional.empty();
 
   private long lastContactAtNanos = LeaseClock.NEVER;
   private Object contactToken = new Object();

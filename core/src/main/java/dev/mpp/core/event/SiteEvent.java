@@ -9,11 +9,11 @@ import dev.mpp.core.model.ClusterHistory;
 import dev.mpp.core.model.DataDeclaration;
 import dev.mpp.core.model.ErrantInspection;
 import dev.mpp.core.model.GtidSet;
-import dev.mpp.core.model.HandshakeFailure;
 import dev.mpp.core.model.HoldPurpose;
 import dev.mpp.core.model.LossEvidence;
 import dev.mpp.core.model.PersistentServerState;
 import dev.mpp.core.model.PollFailure;
+import dev.mpp.core.model.Problem;
 import dev.mpp.core.model.RestartPosition;
 import dev.mpp.core.model.RouterReport;
 import dev.mpp.core.model.ServerAddress;
@@ -25,7 +25,6 @@ import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.OverrideView;
 import dev.mpp.core.model.XaCompletion;
 import dev.mpp.core.pair.PairSnapshot;
-import dev.mpp.core.reachability.AddressHealth;
 import dev.mpp.core.reachability.AddressProbeResult;
 import dev.mpp.core.reachability.CheckpointSpec;
 import dev.mpp.core.settings.SiteSettings;
@@ -166,8 +165,7 @@ public sealed interface SiteEvent {
   record PeerLinkChanged(SiteId peer, boolean up, long rttMicros) implements SiteEvent {}
 
   /** Says why a peer that answers cannot be connected; empty once that has ended. For display. */
-  record PeerHandshakeChanged(SiteId peer, Optional<HandshakeFailure> failure)
-      implements SiteEvent {}
+  record PeerHandshakeChanged(SiteId peer, Optional<Problem> failure) implements SiteEvent {}
 
   /**
    * A running peer has rejected this node because its configuration does not include it.
@@ -589,9 +587,7 @@ public sealed interface SiteEvent {
    * @param suspension why this node does not run the probes at present
    */
   record AddressProbesConfigured(
-      ServiceName service,
-      Map<SiteId, List<String>> hosts,
-      Optional<AddressHealth.Suspension> suspension)
+      ServiceName service, Map<SiteId, List<String>> hosts, Optional<Problem> suspension)
       implements SiteEvent {
     public AddressProbesConfigured(ServiceName service, Map<SiteId, List<String>> hosts) {
       this(service, hosts, Optional.empty());

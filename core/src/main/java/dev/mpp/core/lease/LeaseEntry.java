@@ -8,6 +8,7 @@ import java.util.Collections;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 
 /**
  * The replicated lease state of one service.
@@ -76,6 +77,11 @@ public record LeaseEntry(
    */
   public Optional<SiteId> lastWriterSite() {
     return promotingSite.isPresent() ? promotingSite : lastActiveSite;
+  }
+
+  /** Names the members of the in-sync set, as in "site1 and site2". */
+  public String describeInSyncSites() {
+    return inSyncSites().stream().map(SiteId::name).sorted().collect(Collectors.joining(" and "));
   }
 
   /**

@@ -25,7 +25,7 @@ public record BlockingFact(String cause, String remedy) {
     return new PromotionBlocker(
         PromotionBlocker.Kind.SERVER_INELIGIBLE,
         server + " cannot be promoted, because " + cause,
-        remedy,
+        Remedy.of(remedy),
         Optional.of(server));
   }
 }

@@ -8,13 +8,12 @@ import java.util.stream.Collectors;
 
 /**
  * Words remedies for the place where they are shown, so that each command works as printed. No
- * other class adds a host or an option to a recommended command. Immutable.
+ * other class adds a host or a connection option to a recommended command. Immutable.
  *
  * <pre>
  *   Command                          Addition
  *   concerns one node                --at SITE
  *   changes a site or its server     "on the MPP host of SITE:", unless the reader is there
- *   may copy data                    the option and the prerequisite that the tables require
  *   any                              --config FILE, if the host's file is not the default
  * </pre>
  *
@@ -23,37 +22,28 @@ import java.util.stream.Collectors;
  * @param configFiles the configuration file of each site that does not use the default file
  */
 public record CommandContext(
-    String localSite, boolean isReaderLocal, Map<String, String> configFiles, ReseedAdvice reseed) {
+    String localSite, boolean isReaderLocal, Map<String, String> configFiles) {
   /** The context of a text whose reader is unknown. It names no host and no file. */
-  public static final CommandContext NONE =
-      new CommandContext("", true, Map.of(), ReseedAdvice.NONE);
+  public static final CommandContext NONE = new CommandContext("", true, Map.of());
 
   private static final Pattern UNQUOTED_WORD = Pattern.compile("[\\w.,:/@%+=\\[\\]-]+");
 
-  public CommandContext withReseedAdvice(ReseedAdvice advice) {
-    return new CommandContext(localSite, isReaderLocal, configFiles, advice);
-  }
-
   /** Returns the context of a reader who may be anywhere. */
   public CommandContext forNotification() {
-    return new CommandContext(localSite, false, configFiles, reseed);
+    return new CommandContext(localSite, false, configFiles);
   }
 
   /** Returns the steps of a remedy, one per entry. */
   public List<String> render(Remedy remedy) {
-    List<String> lines = new ArrayList<>();
-    for (Remedy.Step step : remedy.steps()) {
-      MppCommand command = step.command().orElse(null);
-      if (command == null) {
-        lines.add(step.text());
-        continue;
-      }
-      if (command.kind() == MppCommand.Kind.RESEED && !reseed.prerequisite().isEmpty()) {
-        lines.add("before a reseed, " + reseed.prerequisite());
-      }
-      lines.add((introduce(step.text(), command) + " " + render(command)).strip());
-    }
-    return lines;
+    return remedy.steps().stream()
+        .map(
+            step ->
+                step.command()
+                    .map(
+                        command ->
+                            (introduce(step.text(), command) + " " + render(command)).strip())
+                    .orElse(step.text()))
+        .toList();
   }
 
   /** Returns the steps of a remedy in one line. */
@@ -68,7 +58,7 @@ public record CommandContext(
         || (command.kind() == MppCommand.Kind.ANY_HOST && !configFiles.containsKey(host))) {
       return text;
     }
-    return (text.replaceFirst(":$", ",") + " on the MPP host of " + host + ":").strip();
+    return (text.replaceFirst(":$", "") + " on the MPP host of " + host + ":").strip();
   }
 
   private String findHost(MppCommand command) {
@@ -78,10 +68,8 @@ public record CommandContext(
   /** Returns the command line, quoted for a POSIX shell. */
   public String render(MppCommand command) {
     List<String> words = new ArrayList<>(command.words());
-    switch (command.kind()) {
-      case ANY_HOST, SITE_HOST -> addOption(words, "--at", command.site());
-      case REVERT, RESEED -> words.addAll(reseed.options());
-      case SERVER_HOST -> {}
+    if (!command.findsItsNode()) {
+      addOption(words, "--at", command.site());
     }
     addOption(words, "--config", configFiles.getOrDefault(findHost(command), ""));
     return words.stream().map(CommandContext::quote).collect(Collectors.joining(" ", "mpp ", ""));

@@ -44,62 +44,75 @@ import java.util.stream.Collectors;
 public enum ConsistencyRisk {
   FILTERING_CHANGES(
       "does not apply every replicated transaction unchanged (%s), so its data may differ from the ACTIVE server's",
-      "remove any setting that causes this, then reseed the server (mpp rejoin --reseed)"),
+      Remedy.of(
+          "remove any setting that causes this, then reseed the server:", MppCommand.reseed())),
   SKIPPED_CHANGES(
       "may not have applied every replicated transaction unchanged (%s), so its data may differ from the ACTIVE server's",
-      "compare its tables with the ACTIVE server, restore any missing rows, then"
-          + " run mpp recover %s --data-complete"),
+      Remedy.of(
+          "compare its tables with the ACTIVE server, restore any missing rows, then run",
+          MppCommand.forServer("recover HOST:PORT --data-complete"))),
   GTID_REUSE(
       "may have different data than the ACTIVE server under the same GTIDs: %s",
-      "reseed the server (mpp rejoin --reseed)"),
+      Remedy.of("reseed the server:", MppCommand.reseed())),
   FORCED_RECOVERY(
       "was started with %s: its data may be damaged",
-      "reseed the server (mpp rejoin --reseed), or check its tables and then run"
-          + " mpp recover %s --data-complete"),
+      Remedy.of("reseed the server:", MppCommand.reseed())
+          .then(
+              "or check its tables and then run",
+              MppCommand.forServer("recover HOST:PORT --data-complete"))),
   BINLOG_GAP(
-      "applied writes that are not in its binary log (%s): a lagging replica would"
-          + " silently miss them",
-      "fix the cause, wait until all other servers are running and have caught up,"
-          + " then run mpp recover %s --data-complete"),
+      "applied writes that are not in its binary log (%s): a lagging replica would silently miss them",
+      Remedy.of(
+          "fix the cause, wait until all other servers are running and have caught up, then run",
+          MppCommand.forServer("recover HOST:PORT --data-complete"))),
   GTID_STRICT_MODE_OFF(
       "has replicated with %s: it may have transactions that its source lost in a crash",
-      "turn that setting ON, also in my.cnf; if any server crashed while it was"
-          + " off, compare this server's tables with the ACTIVE server; then run mpp recover %s --data-complete"),
+      Remedy.of(
+              "turn that setting ON, also in my.cnf",
+              "if any server crashed while it was off, compare this server's tables with the ACTIVE server")
+          .then("then run", MppCommand.forServer("recover HOST:PORT --data-complete"))),
   RECOVERED_XA(
       "has %s: a crash may have undone their commit or rollback",
-      "never commit or roll them back on the standby. If XA RECOVER also lists"
-          + " them on the ACTIVE server, they complete through replication (if this"
-          + " warning persists, run mpp recover %s --data-complete); otherwise reseed the server"
-          + " (mpp rejoin --reseed)"),
+      Remedy.of(
+              "never commit or roll them back on the standby",
+              "if XA RECOVER also lists them on the ACTIVE server, they complete through replication")
+          .then(
+              "if this warning then persists, run",
+              MppCommand.forServer("recover HOST:PORT --data-complete"))
+          .then(
+              "if the ACTIVE server does not list them, reseed the server:", MppCommand.reseed())),
   REPLICATION_DELAY(
       "has a replication delay of %s s configured, which would delay a failover",
-      "set its replication delay to 0"),
+      Remedy.of("set its replication delay to 0")),
   OLDER_COPY(
       "lacks %s transactions that it had when it was ACTIVE: its data was replaced by an older copy",
-      "restore its latest data, or bring back a server that has that data"),
+      Remedy.of("restore its latest data, or bring back a server that has that data")),
   UNLOGGED_WRITES(
-      "accepted writes after an error had disabled its binary log (at %s), so only its tables hold"
-          + " those rows",
-      "restart the server if its binary log is still disabled; if another server has taken over,"
-          + " first back up its tables, then run mpp rejoin %s --reseed --admin root"),
+      "accepted writes after an error had disabled its binary log (at %s), so only its tables hold those rows",
+      Remedy.of("restart the server if its binary log is still disabled")
+          .then(
+              "if another server has taken over, first back up its tables, then run",
+              MppCommand.reseed())),
   UNVERIFIED_REVERT(
       "has reverted rows that may differ from the ACTIVE server's (%s)",
-      "wait for the comparison; without automatic rejoin, or if this persists, run"
-          + " mpp rejoin %s --admin root"),
+      Remedy.of("wait for the comparison")
+          .then(
+              "without automatic rejoin, or if this persists, run",
+              MppCommand.forServer("rejoin HOST:PORT --admin root"))),
   REVERT_MISMATCH(
       "has rows that differ from the ACTIVE server's, according to %s",
-      "mpp rejoin %s --reseed --admin root"),
+      Remedy.of(MppCommand.reseed())),
   /** A risk reported or stored by a newer version of MPP. */
   OTHER(
       "may be missing writes from the ACTIVE server: %s",
-      "check that server with the MPP version that runs at its site");
+      Remedy.of("check that server with the MPP version that runs at its site"));
 
   private final String descriptionFormat;
-  private final String remedyFormat;
+  private final Remedy remedy;
 
-  ConsistencyRisk(String descriptionFormat, String remedyFormat) {
+  ConsistencyRisk(String descriptionFormat, Remedy remedy) {
     this.descriptionFormat = descriptionFormat;
-    this.remedyFormat = remedyFormat;
+    this.remedy = remedy;
   }
 
   /**
@@ -143,19 +156,14 @@ public enum ConsistencyRisk {
     return this == FORCED_RECOVERY || this == OLDER_COPY;
   }
 
-  public String remedy() {
-    return remedyFormat.formatted("HOST:PORT");
-  }
-
-  /** Returns the remedy with the server's address in its {@code mpp recover} command. */
-  public String remedyFor(ServerAddress server) {
-    return remedyFormat.formatted(server);
+  /** Returns the remedy, with placeholders for the server and its site. */
+  public Remedy remedy() {
+    return remedy;
   }
 
   /** Returns the reply to {@code mpp recover} for a server that keeps its risks. */
   public static String remainingRiskNotice(ServerAddress server) {
-    return ("%s may still be missing rows (see mpp status); once you have verified its data, run"
-            + " mpp recover %1$s --data-complete")
+    return ("%s may still be missing rows (see mpp status); once you have verified its data, run mpp recover %1$s --data-complete")
         .formatted(server);
   }
 
@@ -164,9 +172,7 @@ public enum ConsistencyRisk {
    * verification.
    */
   public static String recoverWarning(Object server) {
-    return ("MPP cannot verify that %s has every row of the ACTIVE server and relies on"
-            + " your confirmation: if it is promoted, any missing rows are lost, including"
-            + " acknowledged commits")
+    return ("MPP cannot verify that %s has every row of the ACTIVE server and relies on your confirmation: if it is promoted, any missing rows are lost, including acknowledged commits")
         .formatted(server);
   }
 

@@ -12,6 +12,8 @@ import static dev.mpp.core.model.FaultCode.Condition.is;
 import static dev.mpp.core.model.FaultCode.Severity.CRITICAL;
 import static dev.mpp.core.model.FaultCode.Severity.ERROR;
 import static dev.mpp.core.model.FaultCode.Severity.WARNING;
+import static dev.mpp.core.model.MppCommand.forServer;
+import static dev.mpp.core.model.MppCommand.mpp;
 
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -28,80 +30,103 @@ public enum FaultCode {
   // Conditions of a whole service
 
   NO_ACTIVE_SITE(
-      "no-active-site", CRITICAL, SERVICE, "no-active-site", "mpp ready --blockers SERVICE"),
+      "no-active-site",
+      CRITICAL,
+      SERVICE,
+      "no-active-site",
+      Remedy.of(mpp("ready --blockers SERVICE"))),
   QUORUM_LOST(
       "quorum-lost",
       CRITICAL,
       SERVICE,
       "quorum-lost",
-      "run mpp status at another site; start MPP or restore the network where a site is"
-          + " unreachable"),
+      Remedy.of(
+          "run mpp status at another site",
+          "start MPP or restore the network where a site is unreachable")),
   PEER_NOT_PROVEN_DOWN(
       "peer-not-proven-down",
       CRITICAL,
       SERVICE,
       "pair-mode",
-      "run mpp status at the other site; if that site is down, see mpp ready --blockers"
-          + " SERVICE"),
+      Remedy.of("run mpp status at the other site")
+          .then("if that site is down, run", mpp("ready --blockers SERVICE SITE"))),
   WRITES_SUSPENDED(
       "writes-suspended",
       CRITICAL,
       SERVICE,
       "commits",
-      "start a replica or repair its replication"),
+      Remedy.of("start a replica or repair its replication")),
   NO_PRIMARY(
-      "no-primary", CRITICAL, SERVICE, "operations", "check each server with mpp status --all"),
+      "no-primary",
+      CRITICAL,
+      SERVICE,
+      "operations",
+      Remedy.of("check each server:", mpp("status --all"))),
   CLUSTER_NO_WRITER(
       "cluster-no-writer",
       CRITICAL,
       SERVICE,
       "galera",
-      "start the failed members, or restore the network"),
+      Remedy.of("start the failed members, or restore the network")),
   DATA_LOSS(
       "data-loss",
       CRITICAL,
       SERVICE,
       "data-loss",
-      "mpp server errant HOST:PORT --out errant.sql --admin root"),
+      Remedy.of(forServer("server errant HOST:PORT --out errant.sql --admin root"))),
   SINGLE_COPY(
-      "single-copy", CRITICAL, SERVICE, "readiness", "follow the Action line of mpp status"),
+      "single-copy",
+      CRITICAL,
+      SERVICE,
+      "readiness",
+      Remedy.of("follow the Action line of mpp status")),
   NODE_STALLED(
-      "node-stalled", CRITICAL, SERVICE, "nodes", "query another node, and restart MPP at SITE"),
-  NODE_STARTING("node-starting", ERROR, SERVICE, "nodes", "run mpp status at another site"),
+      "node-stalled",
+      CRITICAL,
+      SERVICE,
+      "nodes",
+      Remedy.of("query another node, and restart MPP at SITE")),
+  NODE_STARTING(
+      "node-starting", ERROR, SERVICE, "nodes", Remedy.of("run mpp status at another site")),
   FAILOVER_IN_PROGRESS(
       "failover-in-progress",
       ERROR,
       SERVICE,
       "no-active-site",
-      "wait; if this persists, run mpp ready --blockers SERVICE"),
+      Remedy.of("wait").then(Remedy.ifPersistent(mpp("ready --blockers SERVICE")))),
   SWITCHOVER_IN_PROGRESS(
-      "switchover-in-progress", ERROR, SERVICE, "operations", "wait; mpp watch shows the progress"),
+      "switchover-in-progress",
+      ERROR,
+      SERVICE,
+      "operations",
+      Remedy.of("wait, and follow the progress:", mpp("watch"))),
   RELEASE_IN_PROGRESS(
       "release-in-progress",
       ERROR,
       SERVICE,
       "operations",
-      "wait; mpp status --all names the site that is not done"),
+      Remedy.of("wait, or find the site that is not done:", mpp("status --all"))),
   ADOPTION_PENDING(
       "adoption-pending",
       ERROR,
       SERVICE,
       "operations",
-      "if this persists, run mpp ready --blockers SERVICE"),
-  SERVICE_PAUSED("service-paused", ERROR, SERVICE, "operations", "mpp resume SERVICE"),
+      Remedy.ifPersistent(mpp("ready --blockers SERVICE"))),
+  SERVICE_PAUSED("service-paused", ERROR, SERVICE, "operations", Remedy.of(mpp("resume SERVICE"))),
   FAILSAFE_MODE(
       "failsafe-mode",
       ERROR,
       SERVICE,
       "failsafe-mode",
-      "start MPP or restore the network until a majority of the nodes is connected"),
-  NO_FAILOVER_TARGET("no-failover-target", ERROR, SERVICE, "readiness", "mpp ready SERVICE"),
+      Remedy.of("start MPP or restore the network until a majority of the nodes is connected")),
+  NO_FAILOVER_TARGET(
+      "no-failover-target", ERROR, SERVICE, "readiness", Remedy.of(mpp("ready SERVICE"))),
   READINESS_CHECK_FAILED(
       "readiness-check-failed",
       ERROR,
       SERVICE,
       "readiness",
-      "apply the remedy that mpp ready SERVICE prints"),
+      Remedy.of("apply the remedy of each failed check:", mpp("ready SERVICE"))),
 
   // Failures of a server or site
 
@@ -111,75 +136,81 @@ public enum FaultCode {
       FAILURE,
       "nodes",
       is("unreachable"),
-      "start MPP at SITE, or restore the network connection to that site"),
+      Remedy.of("start MPP at SITE, or restore the network connection to that site")),
   FENCE_FAILED(
       "fence-failed",
       CRITICAL,
       FAILURE,
       "fence-failed",
       is("unexpectedly writable"),
-      "run SET GLOBAL read_only = 1 on HOST:PORT, and add read_only to its my.cnf"),
+      Remedy.of("run SET GLOBAL read_only = 1 on HOST:PORT, and add read_only to its my.cnf")),
   CLUSTER_OUTDATED(
       "cluster-outdated",
       CRITICAL,
       FAILURE,
       "galera",
       has("outdated data"),
-      "stop HOST:PORT, and join it to a cluster that was started from the most advanced"
-          + " member"),
+      Remedy.of(
+          "stop HOST:PORT, and join it to a cluster that was started from the most advanced member")),
   CLUSTER_STALLED(
       "cluster-stalled",
       ERROR,
       FAILURE,
       "galera",
       is("not committing"),
-      "check the disk and SHOW PROCESSLIST on HOST:PORT; if its disk hangs, kill that"
-          + " server so that the other members continue"),
+      Remedy.of(
+          "check the disk and SHOW PROCESSLIST on HOST:PORT",
+          "if its disk hangs, kill that server so that the other members continue")),
   SERVER_DOWN(
-      "server-down", ERROR, FAILURE, "servers", is("down"), "start the database at HOST:PORT"),
+      "server-down",
+      ERROR,
+      FAILURE,
+      "servers",
+      is("down"),
+      Remedy.of("start the database at HOST:PORT")),
   SERVER_UNREACHABLE(
       "server-unreachable",
       ERROR,
       FAILURE,
       "servers",
       is("unreachable"),
-      "start the host of HOST:PORT, or restore the network connection to it"),
+      Remedy.of("start the host of HOST:PORT, or restore the network connection to it")),
   SERVER_FAILED(
       "server-failed",
       ERROR,
       FAILURE,
       "servers",
       new Condition("has failed", "has been failing"),
-      "mpp mysql check HOST:PORT"),
+      Remedy.of(mpp("mysql check HOST:PORT"))),
   CLUSTER_MISMATCH(
       "cluster-mismatch",
       ERROR,
       FAILURE,
       "galera",
       is("outside the service's cluster"),
-      "join HOST:PORT to the cluster, or remove it from mpp.yml"),
+      Remedy.of("join HOST:PORT to the cluster, or remove it from mpp.yml")),
   CLUSTER_NOT_PRIMARY(
       "cluster-not-primary",
       ERROR,
       FAILURE,
       "galera",
       has("no Galera quorum"),
-      "restore the connection between HOST:PORT and the other members"),
+      Remedy.of("restore the connection between HOST:PORT and the other members")),
   CLUSTER_NOT_SYNCED(
       "cluster-not-synced",
       ERROR,
       FAILURE,
       "galera",
       is("not Synced and ready"),
-      "wait for the state transfer or backup, or reset wsrep_desync and"
-          + " wsrep_reject_queries on HOST:PORT"),
+      Remedy.of(
+          "wait for the state transfer or backup, or reset wsrep_desync and wsrep_reject_queries on HOST:PORT")),
   COMMITS_FAILING(
       "commits-failing",
       CRITICAL,
       FAILURE,
       "commits",
       cannot("commit"),
-      "check HOST:PORT for a full or stalled disk and for blocking locks"),
+      Remedy.of("check HOST:PORT for a full or stalled disk and for blocking locks")),
   // The password file comes first: prepare with an outdated file would lock out the other hosts.
   LOGIN_REFUSED(
       "login-refused",
@@ -187,39 +218,42 @@ public enum FaultCode {
       FAILURE,
       "servers",
       new Condition("refuses MPP's login", "has refused MPP's login"),
-      "check MPP's password file at SITE; if the password is correct: mpp mysql prepare"
-          + " HOST:PORT"),
+      Remedy.of("check MPP's password file at SITE")
+          .then("if the password is correct, run", mpp("mysql prepare HOST:PORT"))),
   BINLOG_UNUSABLE(
       "binlog-unusable",
       ERROR,
       FAILURE,
       "replica-data",
       has("no usable binary log"),
-      "restore the binary log settings that mpp mysql check HOST:PORT reports"),
+      Remedy.of(
+          "restore the binary log settings that this check reports:",
+          mpp("mysql check HOST:PORT"))),
   CONNECTIONS_EXHAUSTED(
       "connections-exhausted",
       ERROR,
       FAILURE,
       "servers",
       is("rejecting new connections"),
-      "close connections on HOST:PORT, or raise its max_connections"),
+      Remedy.of("close connections on HOST:PORT, or raise its max_connections")),
   REPLICATION_STOPPED(
       "replication-stopped",
       ERROR,
       FAILURE,
       "replication-stopped",
       is("not replicating"),
-      "fix the reported error, then run mpp recover HOST:PORT; or reseed the server: mpp"
-          + " rejoin HOST:PORT --reseed --admin root"),
+      Remedy.of("fix the reported error, then run", forServer("recover HOST:PORT"))
+          .then("or reseed the server:", MppCommand.reseed())),
   ERRANT_TRANSACTIONS(
       "errant-transactions",
       ERROR,
       FAILURE,
       "errant-transactions",
       has("errant transactions"),
-      "review the transactions: mpp server errant HOST:PORT --admin root; re-apply those"
-          + " you need on the ACTIVE server, then discard them: mpp rejoin HOST:PORT"
-          + " --discard-errant --out discarded.sql --admin root"),
+      Remedy.of("review the transactions:", forServer("server errant HOST:PORT --admin root"))
+          .then(
+              "re-apply those you need on the ACTIVE server, then discard them:",
+              MppCommand.discardErrant(false))),
 
   // Servers and sites that an operator has taken out of service
 
@@ -229,21 +263,21 @@ public enum FaultCode {
       OPERATION,
       "operations",
       is("disabled by an operator"),
-      "when the work is finished: mpp server unset HOST:PORT"),
+      Remedy.of("when the work is finished, run", forServer("server unset HOST:PORT"))),
   SERVER_SEEDING(
       "server-seeding",
       ERROR,
       OPERATION,
       "operations",
       new Condition("is being seeded", "has been seeding"),
-      "wait for the command that copies the data, or run it again"),
+      Remedy.of("wait for the command that copies the data, or run it again")),
   SITE_MAINTENANCE(
       "site-maintenance",
       ERROR,
       OPERATION,
       "operations",
       is("in maintenance"),
-      "mpp site return SITE"),
+      Remedy.of(mpp("site return SITE"))),
 
   // Servers and sites that work only in part
 
@@ -254,73 +288,77 @@ public enum FaultCode {
       "replica-data",
       new Condition(
           "may differ from the ACTIVE server", "may have differed from the ACTIVE server"),
-      "revert the reported setting, if any, then run mpp rejoin HOST:PORT --reseed --admin"
-          + " root; or, if you have verified that its tables match the ACTIVE server's, run mpp"
-          + " recover HOST:PORT --data-complete"),
+      Remedy.of("revert the reported setting, if any, then run", MppCommand.reseed())
+          .then(
+              "or, if you have verified that its tables match the ACTIVE server's, run",
+              forServer("recover HOST:PORT --data-complete"))),
   CANNOT_PROMOTE(
       "cannot-promote",
       ERROR,
       IMPAIRMENT,
       "servers",
       cannot("accept writes"),
-      "free disk space on HOST:PORT, or remove the reported cause"),
+      Remedy.of("free disk space on HOST:PORT, or remove the reported cause")),
   SPLIT_BRAIN(
       "split-brain",
       CRITICAL,
       IMPAIRMENT,
       "pair-mode",
       new Condition("had a split brain", "has had an unresolved split brain"),
-      "export the missing transactions with mpp server errant HOST:PORT, then rejoin the"
-          + " server"),
+      Remedy.of("list those commits:", forServer("server errant HOST:PORT --admin root"))
+          .then("re-apply what you need, then run", MppCommand.discardErrant(false))),
   SITE_ISOLATED(
       "site-isolated",
       ERROR,
       IMPAIRMENT,
       "site-isolated",
       is("isolated"),
-      "restore the network of SITE; see mpp list checkpoint --at SITE"),
+      Remedy.of(
+          "repair the uplink of SITE, or the checkpoint targets:",
+          mpp("list checkpoint").at(MppCommand.SITE))),
   ADDRESS_FAILING(
       "address-failing",
       ERROR,
       IMPAIRMENT,
       "address-failing",
       is("failing"),
-      "repair the load balancer of SITE, or the network path to it"),
+      Remedy.of("repair the load balancer of SITE, or the network path to it")),
   POLLS_FAILING(
       "polls-failing",
       ERROR,
       IMPAIRMENT,
       "servers",
       is("serving clients but failing MPP's polls"),
-      "mpp mysql check HOST:PORT"),
+      Remedy.of(mpp("mysql check HOST:PORT"))),
   SESSIONS_BLOCKED(
       "sessions-blocked",
       ERROR,
       IMPAIRMENT,
       "commits",
       new Condition("has blocked sessions", "has had blocked sessions"),
-      "end the blocking session on HOST:PORT, or the first waiting statement, with KILL"),
+      Remedy.of(
+          "end the blocking session on HOST:PORT, or the first waiting statement, with KILL")),
   COMMITS_SLOW(
       "commits-slow",
       ERROR,
       IMPAIRMENT,
       "commits",
       new Condition("commits slowly", "has been committing slowly"),
-      "check the disk and load of HOST:PORT, and the link to its semi-sync replica"),
+      Remedy.of("check the disk and load of HOST:PORT, and the link to its semi-sync replica")),
   COMMITS_UNTESTED(
       "commits-untested",
       ERROR,
       IMPAIRMENT,
       "commits",
       new Condition("blocks MPP's test commits", "has been blocking MPP's test commits"),
-      "end the session that locks mpp.canary on HOST:PORT, with KILL"),
+      Remedy.of("end the session that locks mpp.canary on HOST:PORT, with KILL")),
   WAITING_FOR_ACK(
       "waiting-for-ack",
       ERROR,
       IMPAIRMENT,
       "commits",
       is("waiting for a semi-sync ACK"),
-      "start the standby server, or restart its replication"),
+      Remedy.of("start the standby server, or restart its replication")),
 
   // Servers and sites that work, but are not ready for the next failure
 
@@ -330,42 +368,44 @@ public enum FaultCode {
       READINESS,
       "servers",
       has("no working dead-man switch"),
-      "stop any backup that holds a lock on HOST:PORT; otherwise run SET GLOBAL"
-          + " event_scheduler = ON there, or mpp mysql prepare HOST:PORT"),
+      Remedy.of("stop any backup that holds a lock on HOST:PORT")
+          .then(
+              "otherwise run SET GLOBAL event_scheduler = ON there, or run",
+              mpp("mysql prepare HOST:PORT"))),
   REPLICATION_LAG(
       "replication-lag",
       ERROR,
       READINESS,
       "replication-lag",
       is("catching up"),
-      "wait; if the lag keeps growing, check the load and disk of HOST:PORT"),
+      Remedy.of("wait", "if the lag keeps growing, check the load and disk of HOST:PORT")),
   RECOVERING(
       "recovering",
       ERROR,
       READINESS,
       "servers",
       is("recovering"),
-      "wait, or skip the wait with mpp recover HOST:PORT"),
+      Remedy.waitOrSkip(forServer("recover HOST:PORT"))),
   SITE_NOT_ELIGIBLE(
       "site-not-eligible",
       ERROR,
       READINESS,
       "readiness",
       is("not eligible for failover"),
-      "mpp ready --blockers SERVICE SITE"),
+      Remedy.of(mpp("ready --blockers SERVICE SITE"))),
   INDEPENDENT_PATH_DOWN(
       "independent-path-down",
       ERROR,
       READINESS,
       "pair-mode",
       has("no working independent path to its peer"),
-      "restore the route, or configure another independent path"),
+      Remedy.of("restore the route, or configure another independent path")),
   NEEDS_ATTENTION(
       "needs-attention",
       ERROR,
       READINESS,
       "servers",
-      "follow the message in mpp status --all --at SITE"),
+      Remedy.of("follow the message:", mpp("status --all").at(MppCommand.SITE))),
 
   // Node warnings that make services DEGRADED
 
@@ -377,50 +417,53 @@ public enum FaultCode {
       new Condition(
           "reports that too many nodes have lost their lease store",
           "has reported that too many nodes have lost their lease store"),
-      "reattach the original disks (never a backup), or bootstrap a new lease store"),
+      Remedy.of("reattach the original disks (never a backup), or bootstrap a new lease store")),
   DATA_ROLLED_BACK(
       "data-rolled-back",
       ERROR,
       NODE,
       "node-warnings",
       has("a data directory that was rolled back"),
-      "move DATA-DIR/lease-store away at SITE, start its node with --join, then run mpp node"
-          + " replace SITE"),
+      Remedy.of(
+          "move DATA-DIR/lease-store away at SITE, start its node with --join, then run",
+          mpp("node replace SITE"))),
   TARGET_OUT_OF_DATE(
       "target-out-of-date",
       ERROR,
       NODE,
       "target-out-of-date",
       cannot("update a proxy, key-value store or name server"),
-      "check the connection and the credentials of the target"),
+      Remedy.of("check the connection and the credentials of the target")),
   DISK_FAILING(
       "disk-failing",
       ERROR,
       NODE,
       "node-warnings",
       cannot("write to its node's disk"),
-      "check dmesg, df -i and the limit on open files"),
+      Remedy.of(
+          "free space on the disk of MPP's data directory at SITE",
+          "if it has space, check dmesg, df -i and the limit on open files")),
   AUTO_REJOIN_REFUSED(
       "auto-rejoin-refused",
       ERROR,
       NODE,
       "node-warnings",
       cannot("rejoin a server automatically"),
-      "run mpp rejoin HOST:PORT --reseed --discard-errant --out discarded.sql --admin root"),
+      Remedy.of("run", MppCommand.discardErrant(true))),
   DNSSEC_SIGNING_FAILED(
       "dnssec-signing-failed",
       ERROR,
       NODE,
       "node-warnings",
       cannot("sign its DNS zone"),
-      "check the clock and the DNSSEC keys"),
+      Remedy.of("check the clock and the DNSSEC keys")),
   DUPLICATE_SERVER(
       "duplicate-server",
       ERROR,
       NODE,
       "node-warnings",
       has("a server that is also configured at another site"),
-      "correct mpp.yml and restart the affected node"),
+      Remedy.of("correct mpp.yml and restart the affected node")),
 
   // Other node warnings
 
@@ -429,166 +472,185 @@ public enum FaultCode {
       WARNING,
       NODE,
       "node-warnings",
-      "remove the reported cause, or run mpp rejoin HOST:PORT --discard-errant --out discarded.sql"
-          + " --admin root"),
+      Remedy.of("remove the reported cause, or run", MppCommand.discardErrant(false))),
   CERTIFICATE_EXPIRING(
       "certificate-expiring",
       WARNING,
       NODE,
       "node-warnings",
-      "renew the certificate and replace its files; no restart is needed"),
+      Remedy.of("renew the certificate and replace its files", "no restart is needed")),
   CERTIFICATE_REJECTED(
       "certificate-rejected",
       WARNING,
       NODE,
       "node-warnings",
-      "correct the certificate files before the node restarts"),
+      Remedy.of("correct the certificate files before the node restarts")),
   CHECKPOINT_FAILING(
       "checkpoint-failing",
       WARNING,
       NODE,
       "node-warnings",
-      "repair the network, or replace the target; see mpp list checkpoint --at SITE"),
+      Remedy.of(
+          "repair the network, or replace the target:",
+          mpp("list checkpoint").at(MppCommand.SITE))),
   CONFIGURATION_DIFFERS(
       "configuration-differs",
       WARNING,
       NODE,
       "node-warnings",
-      "run mpp config diff, correct mpp.yml, and run mpp reload --all"),
+      Remedy.of("list the differences:", mpp("config diff"))
+          .then("correct mpp.yml, and run", mpp("reload --all"))),
   DISK_NEARLY_FULL(
       "disk-nearly-full",
       WARNING,
       NODE,
       "node-warnings",
-      "free some space on the disk of MPP's data directory"),
+      Remedy.of("free some space on the disk of MPP's data directory")),
   PRIVILEGE_REVOKED(
       "privilege-revoked",
       WARNING,
       NODE,
       "node-warnings",
-      "reconnect the account's clients; if it is an administrator's, add it to"
-          + " readiness.admin-accounts and grant READ_ONLY ADMIN again"),
+      Remedy.of(
+          "reconnect the account's clients",
+          "if it is an administrator's, add it to readiness.admin-accounts and grant READ_ONLY ADMIN again")),
   DNS_NOTIFY_FAILING(
       "dns-notify-failing",
       WARNING,
       NODE,
       "node-warnings",
-      "check that the secondary name server accepts NOTIFY from this node"),
+      Remedy.of("check that the secondary name server accepts NOTIFY from this node")),
   DNS_TRANSFERS_DISABLED(
       "dns-transfers-disabled",
       WARNING,
       NODE,
       "node-warnings",
-      "remove dns.secondaries, or run mpp service manage"),
+      Remedy.of("remove dns.secondaries, or run", mpp("service manage"))),
   DNSSEC_KEYS_INVALID(
       "dnssec-keys-invalid",
       WARNING,
       NODE,
       "node-warnings",
-      "copy the same, valid key directory to every site"),
+      Remedy.of("copy the same, valid key directory to every site")),
   DNSSEC_ROLLOVER_ENDING(
       "dnssec-rollover-ending",
       WARNING,
       NODE,
       "node-warnings",
-      "run mpp dns keygen ZONE --dir DIR --zsk, and copy the new keys to every site"),
+      Remedy.of("run", mpp("dns keygen ZONE --dir DIR --zsk"))
+          .then("copy the new keys to every site")),
   EXTERNAL_REPLICA_DIVERGED(
       "external-replica-diverged",
       WARNING,
       NODE,
       "node-warnings",
-      "reload the data of HOST:PORT, then run mpp recover HOST:PORT --reseeded"),
+      Remedy.of("reload the data of HOST:PORT, then run", mpp("recover HOST:PORT --reseeded"))),
   EXTERNAL_REPLICA_FAILING(
       "external-replica-failing",
       WARNING,
       NODE,
       "node-warnings",
-      "fix the reported error on HOST:PORT"),
+      Remedy.of("fix the reported error on HOST:PORT")),
   FAILSAFE_UNAVAILABLE(
       "failsafe-unavailable",
       WARNING,
       NODE,
       "node-warnings",
-      "remove the cause that the message names"),
+      Remedy.of("remove the cause that the message names")),
   HOOK_FAILED(
-      "hook-failed", WARNING, NODE, "node-warnings", "run the hook manually, then run mpp reload"),
+      "hook-failed",
+      WARNING,
+      NODE,
+      "node-warnings",
+      Remedy.of("run the hook manually, then run", mpp("reload").onHostOf(MppCommand.SITE))),
   INSTANCE_NOT_READY(
       "instance-not-ready",
       WARNING,
       NODE,
       "node-warnings",
-      "start the other instance, or remove the cause that its mpp status --all shows"),
-  LEASE_STORE_LOST("lease-store-lost", WARNING, NODE, "node-warnings", "mpp node replace SITE"),
+      Remedy.of("start the other instance, or remove the cause that its mpp status --all shows")),
+  LEASE_STORE_LOST(
+      "lease-store-lost", WARNING, NODE, "node-warnings", Remedy.of(mpp("node replace SITE"))),
   LEASE_STORE_NOT_REPLICATING(
       "lease-store-not-replicating",
       WARNING,
       NODE,
       "node-warnings",
-      "check that ports.lease-store is open between all sites"),
+      Remedy.of("check that ports.lease-store is open between all sites")),
   NODE_NOT_VOTING(
       "node-not-voting",
       WARNING,
       NODE,
       "node-warnings",
-      "follow the warning in mpp status --at SITE"),
+      Remedy.of("follow the warning:", mpp("status").at(MppCommand.SITE))),
   NODE_OUTDATED(
-      "node-outdated", WARNING, NODE, "node-warnings", "finish the upgrade on every node"),
+      "node-outdated",
+      WARNING,
+      NODE,
+      "node-warnings",
+      Remedy.of("finish the upgrade on every node")),
   NOTIFICATION_FAILING(
       "notification-failing",
       WARNING,
       NODE,
       "node-warnings",
-      "remove the reported cause, then run mpp config test-notify"),
+      Remedy.of(
+          "remove the reported cause, then run",
+          mpp("config test-notify").onHostOf(MppCommand.SITE))),
   RELOAD_REJECTED(
-      "reload-rejected", WARNING, NODE, "node-warnings", "correct mpp.yml, and run mpp reload"),
+      "reload-rejected",
+      WARNING,
+      NODE,
+      "node-warnings",
+      Remedy.of("correct mpp.yml, and run", mpp("reload").onHostOf(MppCommand.SITE))),
   REPLICATION_SOURCE_WRONG(
       "replication-source-wrong",
       WARNING,
       NODE,
       "node-warnings",
-      "point HOST:PORT at the ACTIVE server"),
+      Remedy.of("point HOST:PORT at the ACTIVE server")),
   RESTART_PENDING(
       "restart-pending",
       WARNING,
       NODE,
       "node-warnings",
-      "restart MPP, or undo the changes and reload"),
+      Remedy.of("restart MPP, or undo the changes and reload")),
   FAILOVER_BUDGET(
       "failover-budget",
       WARNING,
       NODE,
       "node-warnings",
-      "reduce the write load, or speed up the standby's applier"),
+      Remedy.of("reduce the write load, or speed up the standby's applier")),
   SLOW_FAILOVER(
       "slow-failover",
       WARNING,
       NODE,
       "node-warnings",
-      "enable parallel apply on HOST:PORT, or check its applier"),
+      Remedy.of("enable parallel apply on HOST:PORT, or check its applier")),
   SLOW_LINK(
       "slow-link",
       WARNING,
       NODE,
       "node-warnings",
-      "check the network, or choose a slower lease.profile at all sites"),
+      Remedy.of("check the network, or choose a slower lease.profile at all sites")),
   TARGET_UNSAFE_SETTINGS(
       "target-unsafe-settings",
       WARNING,
       NODE,
       "node-warnings",
-      "change the settings of the proxy that the message names"),
+      Remedy.of("change the settings of the proxy that the message names")),
   TARGET_CANNOT_HOLD(
       "target-cannot-hold",
       WARNING,
       NODE,
       "node-warnings",
-      "correct the configuration of the proxy as the message describes"),
+      Remedy.of("correct the configuration of the proxy as the message describes")),
   VOTING_NODES_DIFFER(
       "voting-nodes-differ",
       WARNING,
       NODE,
       "node-warnings",
-      "run mpp node list, then finish adding or removing the site");
+      Remedy.of("finish adding or removing the site:", mpp("node list")));
 
   /** How urgently a problem needs an operator, in increasing order. */
   public enum Severity {
@@ -644,10 +706,10 @@ public enum FaultCode {
   private final Category category;
   private final String page;
   private final Condition condition;
-  private final String remedy;
+  private final Remedy remedy;
 
   /** Creates a code whose reporters describe the problem themselves. */
-  FaultCode(String externalName, Severity severity, Category category, String page, String remedy) {
+  FaultCode(String externalName, Severity severity, Category category, String page, Remedy remedy) {
     this(
         externalName,
         severity,
@@ -669,7 +731,7 @@ public enum FaultCode {
       Category category,
       String page,
       Condition condition,
-      String remedy) {
+      Remedy remedy) {
     this.externalName = externalName;
     this.severity = severity;
     this.category = category;
@@ -704,23 +766,23 @@ public enum FaultCode {
    * Returns the usual remedy, with the placeholders {@code SERVICE}, {@code SITE} and {@code
    * HOST:PORT}. A reporter that knows the cause can give a more specific remedy.
    */
-  public String remedy() {
+  public Remedy remedy() {
     return remedy;
   }
 
   /** Returns the usual remedy for a problem of this service. */
-  public String remedyFor(ServiceName service) {
-    return remedy.replace("SERVICE", service.name());
+  public Remedy remedyFor(ServiceName service) {
+    return remedy.forService(service);
   }
 
   /** Returns the usual remedy for a problem of this site or its node. */
-  public String remedyFor(SiteId site) {
-    return remedy.replace("SITE", site.name());
+  public Remedy remedyFor(SiteId site) {
+    return remedy.forSite(site);
   }
 
   /** Returns the usual remedy for a problem of this server. */
-  public String remedyFor(SiteId site, ServerAddress server) {
-    return remedyFor(site).replace("HOST:PORT", server.toString());
+  public Remedy remedyFor(SiteId site, ServerAddress server) {
+    return remedy.forServer(site, server);
   }
 
   /** Returns whether a node warning with this code makes services DEGRADED at every site. */

@@ -1,5 +1,7 @@
 package dev.mpp.core.model;
 
+import static dev.mpp.core.model.MppCommand.mpp;
+
 /**
  * The ACTIVE site's verdict on the errant transactions that a failover left on a server.
  *
@@ -84,10 +86,10 @@ public record LossReport(
   }
 
   /** Returns the operator's first step after a {@linkplain #isPossibleLoss possible loss}. */
-  public String remedy() {
+  public Remedy remedy() {
     return verdict == Verdict.UNLOGGED
-        ? "back up the tables of %s before you reseed it".formatted(server)
-        : "mpp server errant %s --out errant.sql --admin root".formatted(server);
+        ? Remedy.of("back up the tables of %s before you reseed it".formatted(server))
+        : Remedy.of(mpp("server errant", server, "--out", "errant.sql", "--admin", "root"));
   }
 
   /** The verdict as a clause for operators. */

@@ -21,6 +21,9 @@ public record MppCommand(Kind kind, List<String> words, String site) {
   /** The placeholder for a service, which {@link Remedy#forService} replaces. */
   public static final String SERVICE = "SERVICE";
 
+  /** Shows the reachability of all sites. */
+  public static final MppCommand LIST_SITES = mpp("list site");
+
   public MppCommand {
     words = List.copyOf(words);
   }
@@ -56,9 +59,19 @@ public record MppCommand(Kind kind, List<String> words, String site) {
     return mpp(subcommand, arguments).with(Kind.SERVER_HOST, SITE);
   }
 
+  /** Returns the command that lists why no site is ACTIVE, or why one site is not. */
+  public static MppCommand blockers(Object... serviceAndSite) {
+    return mpp("ready --blockers", serviceAndSite);
+  }
+
+  /** Returns the command that promotes a server at this site and accepts the loss of data. */
+  public static MppCommand takeover(Object service, Object site) {
+    return mpp("takeover", service, "--force").onHostOf(site);
+  }
+
   /** Returns the command that replaces the data of a {@link #SERVER} with a copy. */
   public static MppCommand reseed() {
-    return mpp("rejoin HOST:PORT --reseed --admin root").with(Kind.RESEED, SITE);
+    return mpp("rejoin HOST:PORT --reseed --admin root").copyingData();
   }
 
   /** Returns the command that saves and discards the errant transactions of a {@link #SERVER}. */
@@ -76,6 +89,24 @@ public record MppCommand(Kind kind, List<String> words, String site) {
   /** Returns a copy that changes this site. */
   public MppCommand onHostOf(Object changedSite) {
     return with(Kind.SITE_HOST, changedSite.toString());
+  }
+
+  /** Returns a copy that names a server and copies data to that server. */
+  public MppCommand copyingData() {
+    return with(Kind.RESEED, SITE);
+  }
+
+  boolean findsItsNode() {
+    return kind != Kind.ANY_HOST && kind != Kind.SITE_HOST;
+  }
+
+  /** Returns whether the command may replace the data of its server. */
+  public boolean mayCopyData() {
+    return kind == Kind.REVERT || kind == Kind.RESEED;
+  }
+
+  MppCommand withOptions(List<String> options) {
+    return new MppCommand(kind, Stream.concat(words.stream(), options.stream()).toList(), site);
   }
 
   private MppCommand with(Kind newKind, String newSite) {

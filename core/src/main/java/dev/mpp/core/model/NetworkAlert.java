@@ -1,20 +1,20 @@
 package dev.mpp.core.model;
 
-import dev.mpp.core.text.PlainText;
+import java.util.List;
 
 /**
  * A network problem that a site reports for one service. Unlike a {@link PromotionBlocker}, an
  * alert never prevents a failover to the site, and the ACTIVE site reports alerts too.
  *
- * @param detail what the site observed, as a clause; cut to 400 characters
- * @param remedy what the operator should do; cut to 400 characters
+ * @param problem what the site has observed, and what the operator should do
  */
-public record NetworkAlert(Kind kind, String detail, String remedy) {
-  private static final int MAX_LENGTH = 800;
-
+public record NetworkAlert(Kind kind, Problem problem) {
   public NetworkAlert {
-    detail = PlainText.truncate(detail, MAX_LENGTH);
-    remedy = PlainText.truncate(remedy, MAX_LENGTH);
+    problem = problem.truncated();
+  }
+
+  public NetworkAlert(Kind kind, String description, Remedy remedy, String... details) {
+    this(kind, new Problem(kind.code(), description, List.of(details), remedy));
   }
 
   /** The type of problem. The API shows these names. */
@@ -41,6 +41,19 @@ public record NetworkAlert(Kind kind, String detail, String remedy) {
     ADDRESS_NOT_CHECKED,
     /** A server that this site replaced is still writable, and its own site does not poll it. */
     FORMER_WRITER_WRITABLE;
+
+    /** Returns the code under which status reports an alert of this kind. */
+    public FaultCode code() {
+      return switch (this) {
+        case CHECKPOINTS_FAILING, ISOLATED -> FaultCode.SITE_ISOLATED;
+        case ISOLATION_HOLD_DOWN, ADDRESS_HOLD_DOWN -> FaultCode.RECOVERING;
+        case INDEPENDENT_PATH_DOWN -> FaultCode.INDEPENDENT_PATH_DOWN;
+        case SPLIT_BRAIN -> FaultCode.SPLIT_BRAIN;
+        case ADDRESS_FAILING, ADDRESS_PARTLY_FAILING -> FaultCode.ADDRESS_FAILING;
+        case FORMER_WRITER_WRITABLE -> FaultCode.FENCE_FAILED;
+        case OTHER, ADDRESS_NOT_CHECKED -> FaultCode.NEEDS_ATTENTION;
+      };
+    }
 
     /** Whether clients may be unable to reach a site that reports this alert. */
     public boolean affectsClients() {

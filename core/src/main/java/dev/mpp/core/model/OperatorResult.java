@@ -36,7 +36,11 @@ public sealed interface OperatorResult {
    *
    * @param remedy what the operator can do; may be empty
    */
-  record Refused(String reason, String remedy) implements OperatorResult {}
+  record Refused(String reason, Remedy remedy) implements OperatorResult {
+    public Refused(String reason, String remedy) {
+      this(reason, Remedy.of(remedy));
+    }
+  }
 
   static OperatorResult done(String message) {
     return new Done(message);
@@ -52,6 +56,10 @@ public sealed interface OperatorResult {
   }
 
   static OperatorResult refused(String reason, String remedy) {
+    return new Refused(reason, remedy);
+  }
+
+  static OperatorResult refused(String reason, Remedy remedy) {
     return new Refused(reason, remedy);
   }
 

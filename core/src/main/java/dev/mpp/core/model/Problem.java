@@ -1,5 +1,6 @@
 package dev.mpp.core.model;
 
+import dev.mpp.core.text.PlainText;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -11,6 +12,8 @@ import java.util.stream.Stream;
  * @param details the cause and the consequences, one fact per entry; empty entries are omitted
  */
 public record Problem(FaultCode code, String description, List<String> details, Remedy remedy) {
+  private static final int MAX_TEXT_LENGTH = 800;
+
   public Problem {
     details = details.stream().filter(detail -> !detail.isEmpty()).toList();
   }
@@ -18,6 +21,23 @@ public record Problem(FaultCode code, String description, List<String> details, 
   /** Creates a problem without details. */
   public Problem(FaultCode code, String description, Remedy remedy) {
     this(code, description, List.of(), remedy);
+  }
+
+  public Problem withRemedy(Remedy other) {
+    return new Problem(code, description, details, other);
+  }
+
+  /** Returns a copy in which each text has at most 800 characters, as a peer's texts may not. */
+  public Problem truncated() {
+    return new Problem(
+        code,
+        truncate(description),
+        details.stream().map(Problem::truncate).toList(),
+        remedy.truncated());
+  }
+
+  static String truncate(String text) {
+    return PlainText.truncate(text, MAX_TEXT_LENGTH);
   }
 
   /** Returns the description followed by the details. */

@@ -1,17 +1,14 @@
 package dev.mpp.core.model;
 
-import dev.mpp.core.text.PlainText;
 import java.util.Optional;
 
 /**
  * A condition that currently prevents a site from becoming ACTIVE.
  *
- * @param description one sentence that describes the condition
- * @param remedy what an operator can do, or a note that the condition clears by itself
+ * @param problem the condition, and what an operator can do or a note that it clears by itself
  * @param server the ineligible server of a {@link Kind#SERVER_INELIGIBLE} blocker, otherwise empty
  */
-public record PromotionBlocker(
-    Kind kind, String description, String remedy, Optional<ServerAddress> server) {
+public record PromotionBlocker(Kind kind, Problem problem, Optional<ServerAddress> server) {
   /**
    * The remedy for a site that receives its peers' views but does not participate in the lease
    * store.
@@ -19,17 +16,40 @@ public record PromotionBlocker(
   public static final String LEASE_STORE_PORT_REMEDY =
       "check that ports.lease-store (7401) is open between all sites";
 
-  /** Texts are truncated because messages from other sites can be long. */
-  private static final int MAX_TEXT_LENGTH = 800;
+  /** The remedy for a site that cannot reach a quorum. */
+  public static final Remedy REPAIR_LINKS =
+      Remedy.of("repair the links between the sites:", MppCommand.LIST_SITES);
 
   public PromotionBlocker {
-    description = PlainText.truncate(description, MAX_TEXT_LENGTH);
-    remedy = PlainText.truncate(remedy, MAX_TEXT_LENGTH);
+    problem = problem.truncated();
+  }
+
+  public PromotionBlocker(
+      Kind kind, String description, Remedy remedy, Optional<ServerAddress> server) {
+    this(kind, new Problem(kind.code(), description, remedy), server);
   }
 
   /** Creates a blocker that is not tied to one server. */
-  public PromotionBlocker(Kind kind, String description, String remedy) {
+  public PromotionBlocker(Kind kind, String description, Remedy remedy) {
     this(kind, description, remedy, Optional.empty());
+  }
+
+  /** Creates a blocker whose remedy is one step without a command. */
+  public PromotionBlocker(Kind kind, String description, String remedy) {
+    this(kind, description, Remedy.of(remedy));
+  }
+
+  /** Returns the condition and its details in one line. */
+  public String description() {
+    return problem.describe();
+  }
+
+  public Remedy remedy() {
+    return problem.remedy();
+  }
+
+  public PromotionBlocker withRemedy(Remedy remedy) {
+    return new PromotionBlocker(kind, problem.withRemedy(remedy), server);
   }
 
   /** The type of blocker. Operators and scripts see these names. */
@@ -108,6 +128,11 @@ public record PromotionBlocker(
      */
     WRITES_SUSPENDED,
     /** The site holds the lease and is promoting its server. */
-    PROMOTING
+    PROMOTING;
+
+    /** Returns the code under which status reports a blocker of this kind. */
+    public FaultCode code() {
+      return this == HOLD_DOWN ? FaultCode.RECOVERING : FaultCode.SITE_NOT_ELIGIBLE;
+    }
   }
 }

@@ -1,5 +1,7 @@
 package dev.mpp.core.model;
 
+import static dev.mpp.core.model.MppCommand.mpp;
+
 import dev.mpp.core.model.PromotionBlocker.Kind;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.SiteView.ServerView;
@@ -51,7 +53,7 @@ public enum PromotionPurpose {
     List<PromotionBlocker> lasting =
         pool.blockers().stream().filter(blocker -> !TRANSIENT.contains(blocker.kind())).toList();
     return lasting.isEmpty()
-        ? List.of(new PromotionBlocker(Kind.OTHER, pool.reason(), "mpp status"))
+        ? List.of(new PromotionBlocker(Kind.OTHER, pool.reason(), Remedy.of(mpp("status"))))
         : lasting;
   }
 
@@ -89,7 +91,7 @@ public enum PromotionPurpose {
                 new PromotionBlocker(
                     Kind.SERVER_INELIGIBLE,
                     server.address() + " " + problem,
-                    "mpp status",
+                    Remedy.of(mpp("status")),
                     Optional.of(server.address())))
         .toList();
   }

@@ -42,6 +42,16 @@ public record Remedy(List<Step> steps) {
     return new Remedy(List.of(new Step(text, Optional.of(command))));
   }
 
+  /** Creates the advice for a condition that usually ends by itself. */
+  public static Remedy ifPersistent(MppCommand command) {
+    return of("if this persists, run", command);
+  }
+
+  /** Creates the advice for a hold-down that the command ends early. */
+  public static Remedy waitOrSkip(MppCommand recover) {
+    return of("wait, or skip the wait:", recover);
+  }
+
   /** Appends a step without a command, unless the text is empty. */
   public Remedy then(String text) {
     return then(of(text));
@@ -81,7 +91,12 @@ public record Remedy(List<Step> steps) {
   }
 
   public Remedy forServer(SiteId site, ServerAddress server) {
-    return forSite(site).replace(MppCommand.SERVER, server.toString());
+    return forSite(site).forServer(server);
+  }
+
+  /** Leaves the site open, for a text that names no host. */
+  public Remedy forServer(ServerAddress server) {
+    return replace(MppCommand.SERVER, server.toString());
   }
 
   private Remedy replace(String placeholder, String value) {
@@ -92,6 +107,14 @@ public record Remedy(List<Step> steps) {
                     new Step(
                         step.text().replace(placeholder, value),
                         step.command().map(command -> command.replace(placeholder, value))))
+            .toList());
+  }
+
+  /** Returns a copy with the same length limit as {@link Problem#truncated}. */
+  public Remedy truncated() {
+    return new Remedy(
+        steps.stream()
+            .map(step -> new Step(Problem.truncate(step.text()), step.command()))
             .toList());
   }
 

@@ -19,6 +19,7 @@ import java.util.Optional;
  *     about the site's actions
  * @param traffic the site's routers and the holds in force there
  * @param problems the problems of the node itself
+ * @param configFile the path of the node's {@code mpp.yml}; empty if it is the default or unknown
  */
 @Buildable
 public record SiteView(
@@ -37,7 +38,8 @@ public record SiteView(
     String instance,
     boolean passive,
     TrafficView traffic,
-    List<NodeFault> problems)
+    List<NodeFault> problems,
+    String configFile)
     implements SiteViewBuilder.With {
 
   public SiteView {
@@ -441,7 +443,7 @@ public record SiteView(
       long rttMicros,
       long ageMillis,
       ViewId afterView,
-      Optional<HandshakeFailure> handshakeFailure)
+      Optional<Problem> handshakeFailure)
       implements LinkViewBuilder.With {
     /** Creates a link without a handshake failure. */
     public LinkView(SiteId peer, boolean up, long rttMicros, long ageMillis, ViewId afterView) {
@@ -450,7 +452,7 @@ public record SiteView(
   }
 
   /** Returns why this site cannot connect to the peer although the peer answers. */
-  public Optional<HandshakeFailure> findHandshakeFailure(SiteId peer) {
+  public Optional<Problem> findHandshakeFailure(SiteId peer) {
     return links.stream()
         .filter(link -> link.peer().equals(peer))
         .flatMap(link -> link.handshakeFailure().stream())

@@ -1,5 +1,6 @@
 package dev.mpp.core.observe;
 
+import static dev.mpp.core.model.MppCommand.mpp;
 import static dev.mpp.core.text.ElapsedTime.formatNanosAsSeconds;
 
 import dev.mpp.core.event.JournalDetail;
@@ -27,6 +28,7 @@ import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.PoolViewBuilder;
 import dev.mpp.core.model.PromotionBlocker;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.ReplicationStatus;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
@@ -69,7 +71,6 @@ import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.Set;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -481,7 +482,7 @@ public final class ObservedService implements RunningService {
             () ->
                 OperatorResult.refused(
                     service.name() + " is in observe mode",
-                    "to let MPP manage it: mpp service manage " + service.name())));
+                    Remedy.of("to let MPP manage it:", mpp("service manage", service.name())))));
   }
 
   /**
@@ -1090,7 +1091,8 @@ public final class ObservedService implements RunningService {
         new PromotionBlocker(
             PromotionBlocker.Kind.OBSERVED,
             service.name() + " is in observe mode, so MPP promotes no server",
-            "mpp service manage " + service.name() + ", once all prerequisites are met"));
+            Remedy.of(
+                "once all prerequisites are met, run", mpp("service manage", service.name()))));
     managementBlockers.forEach(blockers::add);
     candidateBlockers.forEach(blockers::add);
     return PoolViewBuilder.builder()
@@ -1127,9 +1129,10 @@ public final class ObservedService implements RunningService {
                         PromotionBlocker.Kind.INCOMPLETE_DATA,
                         candidate.address() + " " + text,
                         candidate.requireFacts().integrity().risks().keySet().stream()
-                            .map(risk -> risk.remedyFor(candidate.address()))
-                            .distinct()
-                            .collect(Collectors.joining("; ")))));
+                            .map(
+                                risk ->
+                                    risk.remedy().forServer(candidate.site(), candidate.address()))
+                            .reduce(Remedy.NONE, Remedy::then))));
     BlockingFact.findIn(candidate.requireFacts())
         .forEach(fact -> blockers.add(fact.toBlocker(candidate.address())));
     if (isUnwritable(candidate)) {

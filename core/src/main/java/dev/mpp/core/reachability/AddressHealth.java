@@ -2,6 +2,7 @@ package dev.mpp.core.reachability;
 
 import dev.mpp.core.model.AddressObservation;
 import dev.mpp.core.model.AddressObservation.State;
+import dev.mpp.core.model.Problem;
 import dev.mpp.core.model.SiteId;
 import java.util.List;
 import java.util.Map;
@@ -20,7 +21,7 @@ import java.util.stream.Stream;
  * @param suspension why this node does not probe at present
  */
 public record AddressHealth(
-    List<String> hosts, List<Evidence> evidence, Optional<Suspension> suspension) {
+    List<String> hosts, List<Evidence> evidence, Optional<Problem> suspension) {
   /** Clients connect directly to the servers, or probes are disabled. */
   public static final AddressHealth NOT_PROBED =
       new AddressHealth(List.of(), List.of(), Optional.empty());
@@ -30,9 +31,6 @@ public record AddressHealth(
 
   /** An observation and the site whose node made it. */
   public record Evidence(SiteId observer, AddressObservation observation) {}
-
-  /** The reason why address probes are suspended, and the remedy. Both are shown to operators. */
-  public record Suspension(String reason, String remedy) {}
 
   public AddressHealth {
     hosts = List.copyOf(hosts);

@@ -150,8 +150,10 @@ public record Readiness(
             alert ->
                 Finding.notChecked(
                     CheckId.SERVICE_ADDRESS,
-                    view.site() + "'s service address is not checked: " + alert.detail(),
-                    alert.remedy()));
+                    view.site()
+                        + "'s service address is not checked: "
+                        + alert.problem().describe(),
+                    alert.problem().remedy()));
   }
 
   private static List<Finding> findingsOf(Optional<ServerProfile> profile) {

@@ -3,6 +3,7 @@ package dev.mpp.core.site;
 import dev.mpp.core.event.PeerState;
 import dev.mpp.core.model.AddressObservation;
 import dev.mpp.core.model.AddressReport;
+import dev.mpp.core.model.Problem;
 import dev.mpp.core.model.ServiceIndexedList;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
@@ -23,11 +24,11 @@ import org.jspecify.annotations.Nullable;
 final class ServiceAddressTracker {
   private static final class ProbedService {
     final Map<SiteId, List<String>> hosts;
-    final Optional<AddressHealth.Suspension> suspension;
+    final Optional<Problem> suspension;
     final Map<String, AddressProbeHistory> historyByHost = new TreeMap<>();
     List<AddressObservation> observations = List.of();
 
-    ProbedService(Map<SiteId, List<String>> hosts, Optional<AddressHealth.Suspension> suspension) {
+    ProbedService(Map<SiteId, List<String>> hosts, Optional<Problem> suspension) {
       this.suspension = suspension;
       this.hosts = hosts;
     }
@@ -45,9 +46,7 @@ final class ServiceAddressTracker {
 
   /** Replaces the service's probed addresses and discards their results. */
   void configure(
-      ServiceName service,
-      Map<SiteId, List<String>> hosts,
-      Optional<AddressHealth.Suspension> suspension) {
+      ServiceName service, Map<SiteId, List<String>> hosts, Optional<Problem> suspension) {
     if (hosts.isEmpty()) {
       services.remove(service);
     } else {

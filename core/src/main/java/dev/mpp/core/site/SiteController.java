@@ -1,5 +1,7 @@
 package dev.mpp.core.site;
 
+import static dev.mpp.core.model.MppCommand.mpp;
+
 import dev.mpp.core.event.AppendJournalBuilder;
 import dev.mpp.core.event.InheritedLease;
 import dev.mpp.core.event.InstanceHeartbeat;
@@ -18,8 +20,11 @@ import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.LeaseTiming;
 import dev.mpp.core.lease.SiteMaintenance;
+import dev.mpp.core.model.FaultCode;
+import dev.mpp.core.model.MppCommand;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.PromotionBlocker;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
@@ -459,9 +464,9 @@ public final class SiteController {
               SITE_NOT_CONFIGURED_REMEDY
                   + ". Restarting this node clears this protection and may cause split brain"));
     }
-    String remedy =
-        "use the same service name in every mpp.yml (mpp config diff), and restart"
-            + " each node where it changes";
+    Remedy remedy =
+        Remedy.of("use the same service name in every mpp.yml:", mpp("config diff"))
+            .then("restart each node where it changes");
     return peer.view().stream()
         .flatMap(view -> view.pools().stream())
         .filter(
@@ -482,14 +487,15 @@ public final class SiteController {
             blockers.add(
                 new PromotionBlocker(
                     PromotionBlocker.Kind.STOPPING, stopping.reason(), "start the node again")));
-    String repair = "repair its servers (mpp status)";
+    Remedy repair = Remedy.of("repair its servers:", mpp("status"));
     controller
         .poolFailureReason()
         .ifPresent(
             reason ->
                 blockers.add(
                     new PromotionBlocker(PromotionBlocker.Kind.POOL_FAIL, reason, repair)));
-    String reconnectRemedy = "this clears when the other site is reachable again (mpp list site)";
+    Remedy reconnectRemedy =
+        Remedy.of("this clears when the other site is reachable again:", MppCommand.LIST_SITES);
     controller
         .pairPeer()
         .poolFailureReason()
@@ -503,9 +509,7 @@ public final class SiteController {
     PoolHealth health =
         checkpoints.poolHealth(controller.service(), controller.pool(), disconnected);
     if (!health.ok()) {
-      String remedy =
-          "repair the site's network; mpp list checkpoint --at %s shows the probe results"
-              .formatted(services.config.localSite());
+      Remedy remedy = FaultCode.SITE_ISOLATED.remedyFor(services.config.localSite());
       blockers.add(new PromotionBlocker(PromotionBlocker.Kind.ISOLATED, health.reason(), remedy));
     }
     boolean unanswered =
@@ -523,14 +527,14 @@ public final class SiteController {
               PromotionBlocker.Kind.NO_QUORUM,
               unanswered
                   ? "the other site has not acknowledged any recent lease request"
-                  : "it has had no quorum for over %d ms"
-                      .formatted(services.config.timing().durationNanos() / 1_000_000),
+                  : "it has no quorum",
               services.peers.values().stream().allMatch(PeerState::isLinkUp)
-                  ? pair.filter(snapshot -> snapshot.peerReachable())
-                      .flatMap(snapshot -> snapshot.claimBlocker(controller.service().name()))
-                      .orElse(PromotionBlocker.LEASE_STORE_PORT_REMEDY)
-                  : "repair the links between the sites (mpp list site); if most sites and"
-                      + " witnesses are permanently lost, see docs/runbooks/permanent-quorum-loss.md"));
+                  ? Remedy.of(
+                      pair.filter(snapshot -> snapshot.peerReachable())
+                          .flatMap(snapshot -> snapshot.claimBlocker(controller.service().name()))
+                          .orElse(PromotionBlocker.LEASE_STORE_PORT_REMEDY))
+                  : PromotionBlocker.REPAIR_LINKS.then(
+                      "if most sites and witnesses are permanently lost, see docs/runbooks/permanent-quorum-loss.md")));
     }
     return blockers;
   }
@@ -803,7 +807,8 @@ public final class SiteController {
         config.instancePair().map(SiteSettings.InstancePair::instance).orElse(""),
         !services.isActing(),
         new TrafficView(trafficHolds, services.routers.siteReports(nowNanos), addresses.reports()),
-        List.of());
+        List.of(),
+        "");
   }
 
   /** Gives the services' handlers read access to the state of the site. */

@@ -84,7 +84,7 @@ public record SwitchoverPrecondition(String name, boolean ok, String text, boole
     preconditions.add(checkTargetReady(context, target));
     Optional.ofNullable(context.pools().get(target))
         .flatMap(PoolView::reachProblem)
-        .map(alert -> describe(target, alert) + "; " + alert.remedy())
+        .map(alert -> describe(target, alert) + "; " + alert.problem().remedy())
         .ifPresent(reason -> preconditions.add(new SwitchoverPrecondition("reach", false, reason)));
     context.entry().holder().map(context.pools()::get).stream()
         .flatMap(pool -> pool.servers().stream())
@@ -169,7 +169,7 @@ public record SwitchoverPrecondition(String name, boolean ok, String text, boole
           case ADDRESS_HOLD_DOWN -> "'s service address is recovering: ";
           default -> " may be isolated: ";
         };
-    return target + state + problem.detail();
+    return target + state + problem.problem().describe();
   }
 
   private static SwitchoverPrecondition checkActiveSite(LeaseEntry entry) {

@@ -121,7 +121,8 @@ final class FailoverPlanTest {
         "",
         false,
         TrafficView.NONE,
-        List.of());
+        List.of(),
+        "");
   }
 
   private SiteView.PoolView pool(SiteId site) {

@@ -313,7 +313,11 @@ final class ServerProfileComparatorTest {
     var safe = Map.of("log_slave_updates", "ON", "sync_binlog", "1");
     assertTrue(compare(Kind.SETTING, unsafe, safe).stream().noneMatch(Finding::isError));
     assertTrue(
-        compare(Kind.SETTING, unsafe, safe).getFirst().remedy().startsWith("keep this value"));
+        compare(Kind.SETTING, unsafe, safe)
+            .getFirst()
+            .remedy()
+            .toString()
+            .startsWith("keep this value"));
     assertEquals(2, compare(Kind.SETTING, safe, unsafe).stream().filter(Finding::isError).count());
   }
 }

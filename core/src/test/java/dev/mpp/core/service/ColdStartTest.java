@@ -102,8 +102,11 @@ final class ColdStartTest extends ControllerFixture {
         HealthCause.Kind.HOLD_DOWN.withDetail("its hold-down ends in 57 s"),
         view().servers().getFirst().cause());
     assertEquals(
-        "wait, or skip the wait with mpp recover " + FIRST_SERVER,
-        ServerDiagnosis.findRemedy(A, view().servers().getFirst()));
+        "wait, or skip the wait: mpp recover " + FIRST_SERVER,
+        ServerDiagnosis.findFault(A, view().servers().getFirst())
+            .orElseThrow()
+            .remedy()
+            .toString());
     repeat(58, () -> pollAfter(1000, stopped()));
     assertFalse(state().isFailed(), this::describeServers);
   }
@@ -117,7 +120,11 @@ final class ColdStartTest extends ControllerFixture {
     repeat(65, () -> pollAfter(1000, writable()));
     assertTrue(state().isFailed(), this::describeServers);
     assertEquals(
-        "mpp recover " + FIRST_SERVER, ServerDiagnosis.findRemedy(A, view().servers().getFirst()));
+        "mpp recover " + FIRST_SERVER,
+        ServerDiagnosis.findFault(A, view().servers().getFirst())
+            .orElseThrow()
+            .remedy()
+            .toString());
   }
 
   /** On a busy machine the preferred site may be ready some seconds later than the other one. */

@@ -108,7 +108,7 @@ final class ReplicaEvidenceTest extends ControllerFixture {
     assertStaysActive();
     assertEndsWith(message(), "kept ACTIVE: it reports that it is writable");
     assertEndsWith(
-        SiteDiagnosis.ofPool(A, view(), true).getFirst().remedy(),
+        SiteDiagnosis.ofPool(A, view(), true).getFirst().remedy().toString(),
         "mpp mysql prepare " + FIRST_SERVER);
     failPollsFor(PollFailure.REFUSED, 1_000, 200, false);
     assertFailedAndFenced();
@@ -192,8 +192,8 @@ final class ReplicaEvidenceTest extends ControllerFixture {
     failPollsFor(PollFailure.OVERLOADED, 8_000, 4_000, false);
     assertStaysActive();
     Fault fault = SiteDiagnosis.ofPool(A, view(), true).getFirst();
-    assertEquals("the server is overloaded", fault.detail());
-    assertContains(fault.remedy(), "SHOW PROCESSLIST");
+    assertEquals(List.of("the server is overloaded"), fault.details());
+    assertContains(fault.remedy().toString(), "SHOW PROCESSLIST");
     failPollsFor(PollFailure.OVERLOADED, 4_000, 4_000, false);
     assertFailedAndFenced();
   }

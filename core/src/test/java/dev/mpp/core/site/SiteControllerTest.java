@@ -301,7 +301,7 @@ final class SiteControllerTest extends ControllerFixture {
     tickAt(9100);
     commit(); // Commits the next claim.
     refusePolls(FIRST_SERVER, 1);
-    assertContains(takeReleaseReason(), "Could not connect to mysql host");
+    assertContains(takeReleaseReason(), "the last poll of " + FIRST_SERVER + " failed: refused");
   }
 
   @Test
@@ -458,7 +458,7 @@ final class SiteControllerTest extends ControllerFixture {
         List.of(Kind.LEASE_HELD, Kind.PAUSED, Kind.NO_DEAD_MAN, Kind.NOT_IN_SYNC), blockerKinds());
     assertStartsWith(blocker(Kind.LEASE_HELD).description(), "b holds the lease of epoch 1");
     assertEndsWith(blocker(Kind.PAUSED).description(), "by ann: firmware");
-    assertStartsWith(blocker(Kind.PAUSED).remedy(), "mpp resume");
+    assertContains(blocker(Kind.PAUSED).remedy().toString(), "mpp resume");
 
     refusePolls(FIRST_SERVER, 6);
     completePendingFences(true);
@@ -470,8 +470,7 @@ final class SiteControllerTest extends ControllerFixture {
             Kind.NOT_IN_SYNC,
             Kind.SERVER_INELIGIBLE),
         blockerKinds().stream().filter(k -> k != Kind.NO_QUORUM).toList());
-    assertStartsWith(
-        blocker(Kind.SERVER_INELIGIBLE).description(), "10.0.0.1:3306 is FAILED_OFFLINE, FAIL: ");
+    assertStartsWith(blocker(Kind.SERVER_INELIGIBLE).description(), "10.0.0.1:3306 is down");
     dispatch(new ShutdownRequested("this node is shutting down"));
     assertEquals(Kind.STOPPING, blockerKinds().getFirst());
   }
@@ -497,7 +496,7 @@ final class SiteControllerTest extends ControllerFixture {
     tick(6100);
     completePendingFences(true);
     tick();
-    assertContains(blocker(Kind.NO_QUORUM).description(), "6000 ms");
+    assertContains(blocker(Kind.NO_QUORUM).description(), "no quorum");
   }
 
   @Test

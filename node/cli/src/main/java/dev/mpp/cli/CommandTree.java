@@ -40,6 +40,7 @@ import dev.mpp.cli.terminal.CliText;
 import dev.mpp.cli.terminal.Terminal;
 import dev.mpp.cli.terminal.TextPage;
 import dev.mpp.cli.token.TokenCommands;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -269,6 +270,7 @@ public final class CommandTree {
           .forEach(name -> commandLine.addSubcommand(name, createCommand(name, cli, daemon)));
     }
     applyMinimumHelpWidth(commandLine);
+    addConfigOption(commandLine);
     UsageMessageSpec help = commandLine.getCommandSpec().usageMessage();
     help.abbreviateSynopsis(true);
     help.optionListHeading("%nGlobal options:%n");
@@ -334,6 +336,26 @@ public final class CommandTree {
       }
       hideInheritedOptions(subcommand);
     }
+  }
+
+  /**
+   * Adds {@code --config} to each command that has no such option of its own, so that any
+   * recommended command can name the file that leads to its node. Picocli cannot override an
+   * inherited option.
+   */
+  private static void addConfigOption(CommandLine command) {
+    CommandSpec spec = command.getCommandSpec();
+    if (spec.findOption("--config") == null) {
+      spec.addOption(
+          OptionSpec.builder("--config")
+              .type(Path.class)
+              .paramLabel("FILE")
+              .description(
+                  "Find the local node through this file (default: MPP_CONFIG, then /etc/mpp/mpp.yml). Give it after the command.")
+              .hidden(command.getParent() != null)
+              .build());
+    }
+    command.getSubcommands().values().forEach(CommandTree::addConfigOption);
   }
 
   /** Recursively widens help output to at least 100 columns. */

@@ -4,6 +4,7 @@ import com.sun.source.tree.BinaryTree;
 import com.sun.source.tree.CompilationUnitTree;
 import com.sun.source.tree.ExpressionTree;
 import com.sun.source.tree.LiteralTree;
+import com.sun.source.tree.MethodInvocationTree;
 import com.sun.source.tree.Tree;
 import com.sun.source.util.JavacTask;
 import com.sun.source.util.TreeScanner;
@@ -19,7 +20,10 @@ import javax.tools.StandardJavaFileManager;
 import javax.tools.ToolProvider;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the string constants and concatenations of the product's Java sources. */
+/**
+ * Reads the string constants, concatenations and {@code MppCommand} values of the product's Java
+ * sources.
+ */
 final class SourceTexts {
   /** Stands for an operand whose value is known only at run time. */
   static final String VALUE = "%s";
@@ -35,7 +39,7 @@ final class SourceTexts {
     for (Path directory : directories) {
       try (Stream<Path> tree = Files.walk(directory)) {
         for (Path file : tree.filter(SourceTexts::isMainSource).toList()) {
-          if (Files.readString(file).contains(word)) {
+          if (Files.readString(file).contains(word.strip())) {
             files.add(file);
           }
         }
@@ -66,6 +70,12 @@ final class SourceTexts {
     new TreeScanner<@Nullable Void, @Nullable Void>() {
       @Override
       public @Nullable Void scan(@Nullable Tree tree, @Nullable Void unused) {
+        if (tree instanceof MethodInvocationTree call
+            && call.getMethodSelect().toString().matches("(MppCommand\\.)?(mpp|forServer)")
+            && call.getArguments().getFirst() instanceof LiteralTree) {
+          texts.add(
+              "mpp " + String.join(" ", call.getArguments().stream().map(this::join).toList()));
+        }
         if (tree != null
             && (tree.getKind() == Tree.Kind.PLUS || tree.getKind() == Tree.Kind.STRING_LITERAL)) {
           texts.add(join((ExpressionTree) tree));

@@ -5,10 +5,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.cli.terminal.Terminal;
 import dev.mpp.core.journal.JournalKind;
+import dev.mpp.core.model.CommandContext;
+import dev.mpp.core.model.FaultCode;
+import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.model.SiteId;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -56,6 +61,29 @@ final class SuggestedCommandsTest {
     }
     assertTrue(texts.size() > 300, "found only " + texts.size() + " texts");
     assertEquals("", String.join("\n", problems));
+  }
+
+  @Test
+  void everyUsualRemedyAcceptsTheOptionsOfItsContext() {
+    var context =
+        new CommandContext("a", true, Map.of("a", "/srv/a/mpp.yml", "b", "/srv/b/mpp.yml"));
+    Stream.of(FaultCode.values())
+        .map(code -> code.remedyFor(new SiteId("b"), ServerAddress.parse("db:3306")))
+        .flatMap(remedy -> remedy.steps().stream())
+        .flatMap(step -> step.command().stream())
+        .map(context::render)
+        .forEach(
+            line -> {
+              ParseResult parsed = root.parseArgs(line.substring("mpp ".length()).split(" "));
+              checkValues(parsed);
+              assertTrue(
+                  parsed
+                      .asCommandLineList()
+                      .getLast()
+                      .getParseResult()
+                      .hasMatchedOption("--config"),
+                  line);
+            });
   }
 
   @Test

@@ -150,10 +150,10 @@ final class AutoRejoinIT extends LoopbackSitesTestBase {
             status().contains("auto-rejoin-refused")
                 && status()
                     .replaceAll("\\s+", " ")
-                    .matches(".*Action: run \\Q" + command + "\\E.*"));
+                    .matches(".*Action: .*run \\Q" + command + "\\E.*"));
     assertFalse(status().contains("wait for automatic rejoin"), status());
     assertEquals(List.of(), listExports());
-    awaitAction(command + " (first convert app.codes (MyISAM) to InnoDB)");
+    awaitAction("before a reseed, convert app.codes (MyISAM) to InnoDB run " + command);
   }
 
   /** The seed command only records that it ran. A MEMORY table then rules it out. */

@@ -58,7 +58,7 @@ final class NodeProcess implements AutoCloseable {
       Consumer<String> onFatalError,
       IntConsumer exit,
       ObserveModeTracker.Request observe) {
-    this.node = new RunningNode(config);
+    this.node = new RunningNode(config, configSource.file());
     this.environment = new Environment(configSource, serverOpener, onFatalError, exit, observe);
   }
 

@@ -6,7 +6,7 @@ import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.LeaseCommandResult;
 import dev.mpp.core.lease.LeaseStoreState;
-import dev.mpp.core.model.HandshakeFailure;
+import dev.mpp.core.model.Problem;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.pair.PairConfig;
@@ -388,7 +388,7 @@ record PeerWiring(
     }
 
     @Override
-    public void onHandshakeFailureChanged(SiteId peer, Optional<HandshakeFailure> failure) {
+    public void onHandshakeFailureChanged(SiteId peer, Optional<Problem> failure) {
       node.post(new SiteEvent.PeerHandshakeChanged(peer, failure));
     }
 

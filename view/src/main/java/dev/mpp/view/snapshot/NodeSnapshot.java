@@ -6,6 +6,7 @@ import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.LeaseStoreHealth;
 import dev.mpp.core.lease.ManagementState;
 import dev.mpp.core.lease.SiteMaintenance;
+import dev.mpp.core.model.CommandContext;
 import dev.mpp.core.model.LossReport;
 import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.PromotionBlocker;
@@ -24,6 +25,7 @@ import dev.mpp.core.readiness.StandbyReadiness;
 import dev.mpp.core.settings.Regions;
 import dev.mpp.core.settings.SiteSettings;
 import io.soabase.recordbuilder.core.RecordBuilder.Initializer;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -207,6 +209,15 @@ public record NodeSnapshot(
       }
     }
     return all;
+  }
+
+  /** Returns the context of an operator who queries this node. */
+  public CommandContext commandContext() {
+    Map<String, String> files = new HashMap<>();
+    lastKnownViews().stream()
+        .filter(view -> !view.configFile().isEmpty())
+        .forEach(view -> files.put(view.site().name(), view.configFile()));
+    return new CommandContext(localView.site().name(), true, files);
   }
 
   /** Returns the most recent view of each site, regardless of its age. */

@@ -2,9 +2,11 @@ package dev.mpp.view.status;
 
 import dev.mpp.core.diagnosis.Fault;
 import dev.mpp.core.model.FaultCode;
-import dev.mpp.core.model.HandshakeFailure;
 import dev.mpp.core.model.HealthCause;
+import dev.mpp.core.model.MppCommand;
+import dev.mpp.core.model.Problem;
 import dev.mpp.core.model.PromotionBlocker;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.PoolView;
@@ -97,10 +99,10 @@ public record BlockerEvaluator(
           "the event loop of " + site + " has been stalled for " + elapsed,
           "restart MPP at that site; its reported state is out of date");
     }
-    HandshakeFailure failure = snapshot.localView().findHandshakeFailure(site).orElse(null);
+    Problem failure = snapshot.localView().findHandshakeFailure(site).orElse(null);
     if (failure != null) {
       return new PromotionBlocker(
-          PromotionBlocker.Kind.UNREACHABLE, failure.problem(), failure.remedy());
+          PromotionBlocker.Kind.UNREACHABLE, failure.describe(), failure.remedy());
     }
     if (snapshot.isConnectingTo(site, nowNanos)) {
       return new PromotionBlocker(
@@ -113,8 +115,8 @@ public record BlockerEvaluator(
         hasView
             ? site + " has been unreachable from " + localSite() + " for " + elapsed
             : site + " has been unreachable since " + localSite() + " started",
-        "start MPP at that site, restore the network connection, or query a node"
-            + " that can reach the site (mpp list site)");
+        Remedy.of("start MPP at that site, or restore the network connection")
+            .then("or query a node that can reach the site:", MppCommand.LIST_SITES));
   }
 
   /**
@@ -149,10 +151,7 @@ public record BlockerEvaluator(
       String description = f.describe(history.faultDurationMillis(service.name(), f, nowNanos));
       causes.add(
           new PromotionBlocker(
-              PromotionBlocker.Kind.SERVER_INELIGIBLE,
-              description,
-              f.remedyAt(localSite()),
-              f.server()));
+              PromotionBlocker.Kind.SERVER_INELIGIBLE, description, f.remedy(), f.server()));
     }
     blockers.stream()
         .filter(blocker -> serverFaults.isEmpty() || !isConsequenceOf(blocker, serverFaults))

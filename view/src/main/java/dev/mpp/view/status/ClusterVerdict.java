@@ -1,13 +1,15 @@
 package dev.mpp.view.status;
 
+import static dev.mpp.core.model.MppCommand.mpp;
+
 import dev.mpp.core.diagnosis.Fault;
 import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.PollFailure;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.SiteView.ServerView;
-import dev.mpp.core.text.Clauses;
 import dev.mpp.view.snapshot.GaleraClusters;
 import dev.mpp.view.snapshot.NodeSnapshot;
 import dev.mpp.view.status.ServiceVerdict.Level;
@@ -31,9 +33,7 @@ record ClusterVerdict(
           VerdictText.of(
                   snapshot.localView().site() + " has lost MPP's quorum and routes no clients")
               .withDetail("the Galera cluster may still accept writes"),
-          List.of(
-              "run mpp status at another site",
-              "start MPP or restore the network where a site is unreachable"));
+          FaultCode.QUORUM_LOST.remedy());
     }
     List<Fault> faults =
         ServiceFaults.find(snapshot, service, nowNanos).stream()
@@ -78,11 +78,11 @@ record ClusterVerdict(
                 "commits are stalled"
                     + cause.map(fault -> ": " + fault.summarize(OptionalLong.empty())).orElse("")),
             faults.stream().filter(fault -> !cause.equals(Optional.of(fault))).toList());
-    List<String> remedy =
+    Remedy remedy =
         cause
-            .map(fault -> Clauses.split(fault.remedy()))
+            .map(Fault::remedy)
             .orElse(
-                List.of(
+                Remedy.of(
                     "look for a schema change, a backup or a hung disk on each member (SHOW PROCESSLIST)"));
     return members()
             .anyMatch(
@@ -105,20 +105,20 @@ record ClusterVerdict(
               VerdictText.of(
                   "routing is held because the cluster was started from an outdated member"),
               faults),
-          List.of(
-              "stop the running members, " + bootstrap,
-              "or accept the loss with mpp recover %s --force"
-                  .formatted(outdated.get().address())));
+          Remedy.of("stop the running members, " + bootstrap)
+              .then("or accept the loss:", mpp("recover", outdated.get().address(), "--force")));
     }
     if (members().findAny().isPresent() && members().allMatch(ClusterVerdict::mayHaveStopped)) {
       return down(
-          FaultCode.CLUSTER_NO_WRITER, text, List.of("if all members have stopped, " + bootstrap));
+          FaultCode.CLUSTER_NO_WRITER,
+          text,
+          Remedy.of("if all members have stopped, " + bootstrap));
     }
     if (service.entry().paused().isPresent()) {
       return down(
           FaultCode.SERVICE_PAUSED,
           text.withDetail("the service is paused"),
-          List.of("mpp resume " + service.name()));
+          FaultCode.SERVICE_PAUSED.remedy());
     }
     if (pools().anyMatch(PoolView::eligible)) {
       return down(
@@ -126,19 +126,13 @@ record ClusterVerdict(
               ? FaultCode.SWITCHOVER_IN_PROGRESS
               : FaultCode.FAILOVER_IN_PROGRESS,
           text.withDetail("MPP is choosing a writer"),
-          List.of());
+          Remedy.NONE);
     }
     return down(
         FaultCode.CLUSTER_NO_WRITER,
         text.withDetails(
-            pools()
-                .map(PoolView::reason)
-                .distinct()
-                .flatMap(reason -> Clauses.split(reason).stream())
-                .toList()),
-        faults.isEmpty()
-            ? List.of("mpp ready --blockers " + service.name())
-            : remedyFor(faults.getFirst()));
+            pools().map(PoolView::reason).distinct().filter(reason -> !reason.isEmpty()).toList()),
+        faults.isEmpty() ? FaultCode.NO_ACTIVE_SITE.remedy() : faults.getFirst().remedy());
   }
 
   private ServiceVerdict evaluateRouted(String routing, List<Fault> faults) {
@@ -149,7 +143,7 @@ record ClusterVerdict(
       return ServiceVerdict.degraded(
           FaultCode.SERVICE_PAUSED,
           withFaults(text.withDetail(routing), faults),
-          List.of("mpp resume " + service.name()));
+          FaultCode.SERVICE_PAUSED.remedy());
     }
 
     if (!faults.isEmpty()) {
@@ -160,14 +154,14 @@ record ClusterVerdict(
               .withDetail(routing)
               .withDetail(failover.isUnprotected() ? failover.summary() : "");
       return ServiceVerdict.degraded(
-              worst.code(), withFaults(text, faults.subList(1, faults.size())), remedyFor(worst))
+              worst.code(), withFaults(text, faults.subList(1, faults.size())), worst.remedy())
           .withDurationMillis(durationMillis);
     }
     if (failover.isUnprotected()) {
       return ServiceVerdict.degraded(
           FaultCode.NO_FAILOVER_TARGET,
           VerdictText.of(failover.description()).withDetail(routing),
-          List.of(failover.remedy().isEmpty() ? "mpp ready " + service.name() : failover.remedy()));
+          failover.remedy().isEmpty() ? FaultCode.NO_FAILOVER_TARGET.remedy() : failover.remedy());
     }
     return ServiceVerdict.healthy(Level.OK, VerdictText.of(routing));
   }
@@ -183,13 +177,9 @@ record ClusterVerdict(
             .toList());
   }
 
-  private List<String> remedyFor(Fault fault) {
-    return Clauses.split(fault.remedyAt(snapshot.localView().site()));
-  }
-
-  private ServiceVerdict down(FaultCode code, VerdictText text, List<String> remedySteps) {
+  private ServiceVerdict down(FaultCode code, VerdictText text, Remedy remedy) {
     return ServiceVerdict.down(
-        code, text, history.outageDurationMillis(service.name(), nowNanos), remedySteps);
+        code, text, history.outageDurationMillis(service.name(), nowNanos), remedy);
   }
 
   private static boolean mayHaveStopped(ServerView member) {

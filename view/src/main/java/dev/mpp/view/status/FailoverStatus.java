@@ -1,6 +1,7 @@
 package dev.mpp.view.status;
 
 import dev.mpp.core.Buildable;
+import dev.mpp.core.model.Remedy;
 import java.util.List;
 import java.util.OptionalLong;
 
@@ -24,7 +25,7 @@ public record FailoverStatus(
     List<String> targets,
     String summary,
     String cause,
-    String remedy,
+    Remedy remedy,
     String siteLossLimit,
     OptionalLong evidenceAgeMillis)
     implements FailoverStatusBuilder.With {
@@ -67,7 +68,7 @@ public record FailoverStatus(
 
   /** Creates an assessment without targets, whose cause is also its summary. */
   static FailoverStatus of(Kind kind, String cause) {
-    return new FailoverStatus(kind, List.of(), cause, cause, "", "", OptionalLong.empty());
+    return new FailoverStatus(kind, List.of(), cause, cause, Remedy.NONE, "", OptionalLong.empty());
   }
 
   public State state() {

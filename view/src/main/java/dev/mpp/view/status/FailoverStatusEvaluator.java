@@ -1,6 +1,7 @@
 package dev.mpp.view.status;
 
 import dev.mpp.core.model.FaultCode;
+import dev.mpp.core.model.Problem;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.view.status.FailoverStatus.Kind;
 import java.util.Optional;
@@ -39,9 +40,9 @@ record FailoverStatusEvaluator(ServiceEvidence evidence, ServiceProblems problem
       return unknown(evidence.localSite() + " has no quorum")
           .withEvidenceAgeMillis(evidence.leaseStoreAgeMillis());
     }
-    Optional<OperatorHold> hold = OperatorHold.find(evidence);
+    Optional<Problem> hold = OperatorHold.find(evidence);
     if (hold.isPresent()) {
-      String headline = hold.get().text().headline();
+      String headline = hold.get().description();
       return hold.get().code() == FaultCode.SWITCHOVER_IN_PROGRESS
           ? unknown(headline)
           : create(Kind.PREVENTED, headline).withRemedy(hold.get().remedy());

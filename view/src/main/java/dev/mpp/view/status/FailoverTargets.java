@@ -66,6 +66,9 @@ public record FailoverTargets(NodeSnapshot snapshot) {
                 + available.getFirst()
                 + " is in service (drained or in maintenance: ";
     return Optional.of(
-        prefix + excludedNames + "); to return a site to service, run mpp site return SITE");
+        prefix
+            + excludedNames
+            + "); to return a site to service, run mpp site return "
+            + dataSites.stream().filter(sitesInMaintenance::contains).findFirst().orElseThrow());
   }
 }

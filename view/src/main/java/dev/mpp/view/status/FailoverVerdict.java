@@ -1,21 +1,22 @@
 package dev.mpp.view.status;
 
+import static dev.mpp.core.model.MppCommand.mpp;
+
 import dev.mpp.core.diagnosis.Fault;
-import dev.mpp.core.diagnosis.SiteDiagnosis;
 import dev.mpp.core.model.CommitDelay;
 import dev.mpp.core.model.CommitProbe;
 import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.HealthCause;
+import dev.mpp.core.model.Problem;
 import dev.mpp.core.model.PromotionBlocker;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.ServerView;
-import dev.mpp.core.text.Clauses;
 import dev.mpp.view.snapshot.NodeSnapshot;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -31,6 +32,7 @@ record FailoverVerdict(
     ServiceProblems problems,
     OutageHistory history,
     OutageVerdict outage) {
+
   private static final String NO_TARGET = "no failover target is available";
 
   ServiceVerdict describeMissingActiveSite() {
@@ -56,13 +58,14 @@ record FailoverVerdict(
         targets.isEmpty()
             ? describeWithoutTarget(FaultCode.NO_ACTIVE_SITE, problem, faults)
             : outage.down(
-                outage.promotionCode(), problem.withDetail(describeTakeover(targets)), List.of()),
+                outage.promotionCode(), problem.withDetail(describeTakeover(targets)), Remedy.NONE),
         fault -> !worst.containsValue(fault));
   }
 
   /** The verdict is only DEGRADED, because the site may still accept writes. */
   ServiceVerdict describeUnreachableSite(SiteId active) {
-    Fault fault = SiteDiagnosis.ofUnreachableSite(active, false);
+    Fault fault =
+        ServiceFaults.ofSilentSite(evidence.snapshot(), active, false, evidence.nowNanos());
     long lastContactNanos =
         evidence
             .snapshot()
@@ -71,16 +74,16 @@ record FailoverVerdict(
             .orElse(Long.MIN_VALUE);
     List<String> targets = evidence.failoverTargetNames(Optional.of(active));
     String outlook;
-    List<String> remedy;
+    Remedy remedy;
     if (history.hasLeaseRenewedSince(evidence.name(), lastContactNanos + 1_000_000_000L)) {
       outlook = "it is still renewing its lease through other sites";
-      remedy = List.of("restore the network connection to " + active);
+      remedy = Remedy.of("restore the network connection to " + active);
     } else if (targets.isEmpty()) {
       outlook = NO_TARGET;
       remedy = problems.remedyFor(fault);
     } else {
       outlook = describeTakeover(targets) + describeTakeoverTime();
-      remedy = List.of();
+      remedy = Remedy.NONE;
     }
     ServiceVerdict verdict =
         ServiceVerdict.degraded(fault.code(), problems.toText(fault).withDetail(outlook), remedy)
@@ -110,11 +113,21 @@ record FailoverVerdict(
         describeOutlook(active, fault), other -> !fault.equals(Optional.of(other)));
   }
 
+  /** Explains a site that has neither an ACTIVE server nor a fault. */
+  private String describeMissingWriter() {
+    if (evidence.entry().switchover().isPresent()) {
+      return " is handing over the ACTIVE role";
+    }
+    return evidence.snapshot().hasQuorum(evidence.nowNanos())
+        ? " is promoting a server"
+        : " cannot renew its lease";
+  }
+
   private ServiceVerdict describeOutlook(SiteId active, Optional<Fault> fault) {
     VerdictText problem =
         fault
             .map(problems::toText)
-            .orElse(VerdictText.of(active + " is promoting a server"))
+            .orElse(VerdictText.of(active + describeMissingWriter()))
             .withPrefix(outage.headlinePrefix());
     FaultCode code = fault.map(Fault::code).orElseGet(outage::promotionCode);
     Optional<ServerView> localReplica = evidence.readyStandbys(active).findFirst();
@@ -128,11 +141,11 @@ record FailoverVerdict(
           code,
           problem.withDetail(active + " is promoting " + localReplica.get().address()));
     }
-    Optional<OperatorHold> hold = OperatorHold.find(evidence);
+    Optional<Problem> hold = OperatorHold.find(evidence);
     if (hold.isPresent()) {
       return outage.down(
           code,
-          problem.withDetails(hold.get().text().clauses()),
+          problem.withDetails(hold.get().clauses()),
           problems.remedyOr(fault, hold.get().remedy()));
     }
     List<String> targets = evidence.failoverTargetNames(Optional.of(active));
@@ -150,7 +163,7 @@ record FailoverVerdict(
                     problem.withDetails(describeWithheldFailover(server)),
                     stallRemedy(server, fault)))
         .orElseGet(
-            () -> outage.down(code, problem.withDetail(describeTakeover(targets)), List.of()));
+            () -> outage.down(code, problem.withDetail(describeTakeover(targets)), Remedy.NONE));
   }
 
   /**
@@ -186,10 +199,10 @@ record FailoverVerdict(
     Optional<PromotionBlocker> unsentWrites = lastSite.flatMap(this::findUnsentWritesBlocker);
     if (unsentWrites.isPresent()) {
       return outage
-          .down(code, text, Clauses.split(unsentWrites.get().remedy()))
+          .down(code, text, unsentWrites.get().remedy())
           .withDataRisks(List.of("only " + lastSite.get() + " has all the data"));
     }
-    List<String> listBlockers = List.of("mpp ready --blockers " + evidence.name());
+    Remedy listBlockers = FaultCode.NO_ACTIVE_SITE.remedy();
     if (hasConsistencyRisk
         || lastSite
             .flatMap(s -> evidence.findBlocker(s, PromotionBlocker.Kind.RPO_BOUND))
@@ -247,7 +260,7 @@ record FailoverVerdict(
 
   private static List<String> describeWithheldFailover(ServerView stalled) {
     HealthCause cause = stalled.cause();
-    return Clauses.split(
+    return List.of(
         "MPP has not failed over"
             + (cause.kind() == HealthCause.Kind.COMMITS_STALLED ? ": " + cause.detail() : ""));
   }
@@ -255,17 +268,14 @@ record FailoverVerdict(
   /**
    * Where SQL does not show whether a commit is large or the disk hangs, the binary log file does.
    */
-  private List<String> stallRemedy(ServerView stalled, Optional<Fault> fault) {
+  private Remedy stallRemedy(ServerView stalled, Optional<Fault> fault) {
     CommitProbe probe = stalled.facts().orElseThrow().commitProbe();
     boolean ambiguous =
         probe.outcome() == CommitProbe.Outcome.STALLED && probe.delay() == CommitDelay.UNKNOWN;
-    List<String> steps =
-        new ArrayList<>(problems.remedyOr(fault, "run mpp failover " + evidence.name()));
-    if (ambiguous) {
-      steps.set(0, "otherwise " + steps.getFirst());
-      steps.addFirst("wait if its binary log file is growing");
-    }
-    return steps;
+    Remedy remedy = problems.remedyOr(fault, Remedy.of(mpp("failover", evidence.name())));
+    return ambiguous
+        ? Remedy.of("wait if its binary log file is growing").then(remedy.withPrefix("otherwise"))
+        : remedy;
   }
 
   /** Returns whether commits have stalled while polls count as healthy. */

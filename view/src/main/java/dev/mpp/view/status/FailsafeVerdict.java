@@ -3,11 +3,13 @@ package dev.mpp.view.status;
 import dev.mpp.core.lease.FailsafeGrant;
 import dev.mpp.core.model.FailsafeState;
 import dev.mpp.core.model.FaultCode;
+import dev.mpp.core.model.MppCommand;
+import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.PromotionBlocker;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
-import dev.mpp.core.text.Clauses;
 import dev.mpp.view.snapshot.FailsafeWriter;
 import java.util.List;
 import java.util.Optional;
@@ -37,6 +39,7 @@ record FailsafeVerdict(ServiceEvidence evidence, ServiceProblems problems, Fails
     Optional<ServerFacts> facts = server.facts().filter(_ -> server.pollFailure().isEmpty());
     return server.address().equals(grant.server())
         ? facts.filter(ServerFacts::isReadOnly).isPresent()
+            || server.pollFailure().filter(PollFailure::indicatesServerDown).isPresent()
         : server.address().equals(grant.replica())
             && facts.filter(replica -> !replica.isConnectedToSource()).isPresent();
   }
@@ -48,12 +51,12 @@ record FailsafeVerdict(ServiceEvidence evidence, ServiceProblems problems, Fails
             .withDetail(
                 "writes stop if the replica %s or its replication link fails"
                     .formatted(writer.replica()))
-            .withDetails(Clauses.split(describeTakeover()));
+            .withDetail(describeTakeover());
     boolean resuming = hasQuorum() && isWriterSiteReachable();
     return degraded(
         FaultCode.FAILSAFE_MODE,
         text,
-        resuming ? "if this persists, run mpp list site" : describeRepair());
+        resuming ? Remedy.ifPersistent(MppCommand.LIST_SITES) : describeRepair());
   }
 
   private String describeTakeover() {
@@ -77,7 +80,7 @@ record FailsafeVerdict(ServiceEvidence evidence, ServiceProblems problems, Fails
         .stream()
         .flatMap(pool -> pool.blockers().stream())
         .filter(blocker -> blocker.kind() == PromotionBlocker.Kind.LEASE_HELD)
-        .map(blocker -> targets.getFirst() + " reports: " + blocker.description())
+        .map(blocker -> blocker.problem().clauses().getLast())
         .findFirst()
         .orElse(targets.getFirst() + " takes over after failsafe-takeover-delay");
   }
@@ -89,7 +92,7 @@ record FailsafeVerdict(ServiceEvidence evidence, ServiceProblems problems, Fails
         VerdictText.of(evidence.localSite() + " cannot confirm the lease")
             .withDetail(
                 "failsafe heartbeats show that the service is writable" + describeLocation()),
-        "if this persists, run mpp list site");
+        Remedy.ifPersistent(MppCommand.LIST_SITES));
   }
 
   ServiceVerdict describeUnknown() {
@@ -101,8 +104,7 @@ record FailsafeVerdict(ServiceEvidence evidence, ServiceProblems problems, Fails
                     + (hasQuorum() ? " sees no failsafe heartbeats" : " has lost quorum"))
             .withDetail(describeUnreachableSites())
             .withDetail(writer.server() + " may still be writable in failsafe mode"),
-        "run mpp status at another site",
-        describeRepair());
+        Remedy.of("run mpp status at another site").then(describeRepair()));
   }
 
   private String describeLocation() {
@@ -113,10 +115,11 @@ record FailsafeVerdict(ServiceEvidence evidence, ServiceProblems problems, Fails
     return unreachableSites().isEmpty() ? "" : "cannot reach " + unreachableSites();
   }
 
-  private String describeRepair() {
-    return unreachableSites().isEmpty()
-        ? "if this persists, " + PromotionBlocker.LEASE_STORE_PORT_REMEDY
-        : "start MPP or restore its network connection at " + unreachableSites();
+  private Remedy describeRepair() {
+    return Remedy.of(
+        unreachableSites().isEmpty()
+            ? "if this persists, " + PromotionBlocker.LEASE_STORE_PORT_REMEDY
+            : "start MPP or restore its network connection at " + unreachableSites());
   }
 
   private String unreachableSites() {
@@ -132,9 +135,8 @@ record FailsafeVerdict(ServiceEvidence evidence, ServiceProblems problems, Fails
   }
 
   /** Creates the verdict, with the faults of the servers that the queried node can see. */
-  private ServiceVerdict degraded(FaultCode code, VerdictText text, String... remedySteps) {
+  private ServiceVerdict degraded(FaultCode code, VerdictText text, Remedy remedy) {
     return problems.addOthers(
-        ServiceVerdict.degraded(code, text, List.of(remedySteps)),
-        fault -> fault.server().isPresent());
+        ServiceVerdict.degraded(code, text, remedy), fault -> fault.server().isPresent());
   }
 }

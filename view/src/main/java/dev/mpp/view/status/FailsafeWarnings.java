@@ -1,8 +1,13 @@
 package dev.mpp.view.status;
 
+import static dev.mpp.core.model.MppCommand.mpp;
+
 import dev.mpp.core.diagnosis.NodeWarning;
 import dev.mpp.core.lease.FailsafeGrant;
 import dev.mpp.core.model.FaultCode;
+import dev.mpp.core.model.MppCommand;
+import dev.mpp.core.model.Problem;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
@@ -49,11 +54,7 @@ public final class FailsafeWarnings {
       unavailable.put(service.name(), sinceNanos);
       if (nowNanos - sinceNanos >= DELAY_NANOS) {
         warnings.add(
-            new NodeWarning(
-                FaultCode.FAILSAFE_UNAVAILABLE,
-                service.name().name(),
-                "%s: failsafe mode is unavailable, so writes would stop if MPP failed: %s"
-                    .formatted(service.name(), explain(snapshot, service, site, nowNanos))));
+            new NodeWarning(service.name().name(), explain(snapshot, service, site, nowNanos)));
       }
     }
     unavailableSinceNanos = unavailable;
@@ -61,14 +62,20 @@ public final class FailsafeWarnings {
   }
 
   /** Names the first of the steps of R28 that has not happened. */
-  private static String explain(
+  private static Problem explain(
       NodeSnapshot snapshot, NodeSnapshot.Service service, SiteId activeSite, long nowNanos) {
     if (service.entry().inSyncSites().size() < 2) {
-      return "no replica at another site is in sync; run mpp ready --blockers " + service.name();
+      return toProblem(
+          service,
+          "no replica at another site is in sync",
+          Remedy.of(MppCommand.blockers(service.name())));
     }
     FailsafeGrant grant = service.entry().failsafe().orElse(null);
     if (grant == null) {
-      return "the in-sync replica is unreachable, or is not the only replica that sends ACKs";
+      return toProblem(
+          service,
+          "the in-sync replica is unreachable, or is not the only replica that sends ACKs",
+          Remedy.NONE);
     }
     Optional<ServerFacts> facts =
         snapshot
@@ -77,13 +84,28 @@ public final class FailsafeWarnings {
             .flatMap(server -> server.facts().stream())
             .findFirst();
     if (facts.isEmpty()) {
-      return "this node has no current poll of " + grant.server();
+      return toProblem(service, "this node has no current poll of " + grant.server(), Remedy.NONE);
     }
     return facts.get().failsafe().enabled()
-        ? ("%s obtains no permit, because %s does not acknowledge its heartbeats, or because a"
-                + " session blocks its event scheduler or locks a table in the mpp schema")
-            .formatted(grant.server(), grant.replica())
-        : "%s has not enabled the mode; for the server's answer, run mpp journal --kind unattended-writes --service %s --at %s"
-            .formatted(grant.server(), service.name(), activeSite);
+        ? toProblem(
+            service,
+            ("%s obtains no permit, because %s does not acknowledge its heartbeats, or because a"
+                    + " session blocks its event scheduler or locks a table in the mpp schema")
+                .formatted(grant.server(), grant.replica()),
+            Remedy.NONE)
+        : toProblem(
+            service,
+            grant.server() + " has not enabled the mode",
+            Remedy.of(
+                "for the server's answer, run",
+                mpp("journal --kind unattended-writes --service", service.name()).at(activeSite)));
+  }
+
+  private static Problem toProblem(NodeSnapshot.Service service, String cause, Remedy remedy) {
+    return new Problem(
+        FaultCode.FAILSAFE_UNAVAILABLE,
+        "%s: failsafe mode is unavailable, so writes would stop if MPP failed: %s"
+            .formatted(service.name(), cause),
+        remedy);
   }
 }

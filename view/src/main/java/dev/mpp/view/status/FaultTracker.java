@@ -3,6 +3,7 @@ package dev.mpp.view.status;
 import dev.mpp.core.diagnosis.Fault;
 import dev.mpp.core.event.SiteCommand.AppendJournal;
 import dev.mpp.core.model.FaultCode;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
@@ -136,6 +137,9 @@ final class FaultTracker {
    */
   OptionalLong durationMillis(ServiceName service, Fault fault, long nowNanos) {
     FaultPeriod period = periods.get(faultKey(service, fault));
+    if (period != null && !isSameOngoingFault(period.fault(), fault)) {
+      return OptionalLong.of(0); // The fault has changed since the last scan.
+    }
     return period != null
             && (period.startObserved() || period.changedAtNanos() != period.startedAtNanos())
         ? OptionalLong.of((nowNanos - period.changedAtNanos()) / 1_000_000)
@@ -195,11 +199,10 @@ final class FaultTracker {
           new Fault(
               site,
               Optional.of(serverView.address()),
-              FaultCode.RECOVERING,
+              FaultCode.SERVER_FAILED,
               subject,
-              "",
-              "",
-              false);
+              List.of(),
+              Remedy.NONE);
       FaultKey key = faultKey(service, fault);
       next.putIfAbsent(
           key,
@@ -210,13 +213,15 @@ final class FaultTracker {
 
   /**
    * Returns whether a fault continues the previous one. All kinds of server failure count as one
-   * ongoing fault; any other change of kind starts a new period.
+   * ongoing fault, except that a server which merely did not replicate was up. Any other change of
+   * kind starts a new period.
    */
   private static boolean isSameOngoingFault(Fault before, Fault fault) {
     Predicate<Fault> isServerFailure =
         x -> x.isFailure() && x.code() != FaultCode.ERRANT_TRANSACTIONS;
     return (before.code() == fault.code() && before.condition().equals(fault.condition()))
         || (isServerFailure.test(fault)
-            && (isServerFailure.test(before) || before.code() == FaultCode.RECOVERING));
+            && isServerFailure.test(before)
+            && before.code() != FaultCode.REPLICATION_STOPPED);
   }
 }

@@ -1,6 +1,7 @@
 package dev.mpp.view.status;
 
 import dev.mpp.core.diagnosis.NodeWarning;
+import dev.mpp.core.model.CommandContext;
 import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.readiness.Readiness;
@@ -74,7 +75,8 @@ public record NodeHealth(
     for (NodeSnapshot.Service service : snapshot.services()) {
       Readiness readiness = snapshot.readiness(service.name(), nowNanos, serverProfiles).redacted();
       ServiceVerdict verdict =
-          VerdictEvaluator.evaluate(snapshot, service, history, readiness, nowNanos);
+          VerdictEvaluator.evaluate(snapshot, service, history, readiness, nowNanos)
+              .withContext(CommandContext.NONE);
       verdicts.put(service.name(), verdict);
       if (verdict.level() != Level.OK) {
         (verdict.level() == Level.DOWN ? problems : warnings)

@@ -3,6 +3,8 @@ package dev.mpp.view.status;
 import dev.mpp.core.diagnosis.Fault;
 import dev.mpp.core.lease.ManagementState;
 import dev.mpp.core.model.FaultCode;
+import dev.mpp.core.model.MppCommand;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.view.snapshot.NodeSnapshot;
 import dev.mpp.view.status.ServiceVerdict.Level;
 import java.util.ArrayList;
@@ -31,11 +33,10 @@ record ObserveModeVerdict(
         leaseStoreLoaded
             ? "observe mode: MPP makes no changes"
             : "observe mode is unconfirmed until this node reaches quorum";
-    List<String> remedy =
-        List.of(
-            leaseStoreLoaded
-                ? FaultCode.NO_PRIMARY.remedy()
-                : "if this persists, run mpp list site");
+    Remedy remedy =
+        leaseStoreLoaded
+            ? FaultCode.NO_PRIMARY.remedy()
+            : Remedy.ifPersistent(MppCommand.LIST_SITES);
     List<Fault> faults =
         evidence
             .sites()

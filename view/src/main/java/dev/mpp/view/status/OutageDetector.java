@@ -45,6 +45,7 @@ final class OutageDetector {
   private long leaseEndNanos = Long.MIN_VALUE;
 
   private long renewedAtNanos = Long.MIN_VALUE;
+  private long previouslyRenewedAtNanos = Long.MIN_VALUE;
 
   /** Whether failsafe heartbeats are the only evidence of a writable server. */
   private boolean writableByHeartbeats;
@@ -214,6 +215,7 @@ final class OutageDetector {
       timer.onStillWritable(renewedAtNanos);
     }
     leaseEndNanos = evidence.service().leaseEndNanos();
+    previouslyRenewedAtNanos = renewedAtNanos;
     renewedAtNanos = evidence.nowNanos();
   }
 
@@ -347,6 +349,7 @@ final class OutageDetector {
    * depend on a direct connection to the ACTIVE site.
    */
   boolean hasLeaseRenewedSince(long sinceNanos) {
-    return renewedAtNanos != Long.MIN_VALUE && renewedAtNanos - sinceNanos > 0;
+    // The latest renewal may have been committed after the site died.
+    return previouslyRenewedAtNanos != Long.MIN_VALUE && previouslyRenewedAtNanos - sinceNanos > 0;
   }
 }

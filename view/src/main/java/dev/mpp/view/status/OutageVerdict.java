@@ -3,13 +3,13 @@ package dev.mpp.view.status;
 import dev.mpp.core.diagnosis.Fault;
 import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.LossReport;
+import dev.mpp.core.model.MppCommand;
 import dev.mpp.core.model.PromotionBlocker;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.ServerFacts.WriteAccess;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.ServerView;
-import dev.mpp.core.text.Clauses;
 import dev.mpp.core.text.ElapsedTime;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -30,7 +30,7 @@ record OutageVerdict(
         VerdictText.of(
             "status unknown: the event loop of %s has been stalled for %d s"
                 .formatted(evidence.localSite(), ageSeconds)),
-        List.of(FaultCode.NODE_STALLED.remedyFor(evidence.localSite())));
+        FaultCode.NODE_STALLED.remedyFor(evidence.localSite()));
   }
 
   ServiceVerdict describeStartingNode(SiteId holder) {
@@ -38,7 +38,7 @@ record OutageVerdict(
         FaultCode.NODE_STARTING,
         VerdictText.of("status unknown: " + evidence.localSite() + " has just started")
             .withDetail("the last ACTIVE site was " + holder),
-        List.of(FaultCode.NODE_STARTING.remedy()));
+        FaultCode.NODE_STARTING.remedy());
   }
 
   ServiceVerdict describeUnprovenPeerFailure() {
@@ -48,8 +48,7 @@ record OutageVerdict(
             .withDetail(
                 describeLocalKnowledge()
                     + ", but the other site may have accepted writes and may still be writable");
-    return down(
-            code, text, Clauses.split(code.remedyFor(evidence.name()) + " " + evidence.localSite()))
+    return down(code, text, code.remedyFor(evidence.localSite()))
         .withDataRisks(describeWritableLocalServer());
   }
 
@@ -60,23 +59,21 @@ record OutageVerdict(
             .withDetail(
                 unreachable.isEmpty() ? "" : "cannot reach " + String.join(" and ", unreachable))
             .withDetail(describeLocalKnowledge());
-    List<String> remedy =
+    Remedy remedy =
         unreachable.isEmpty() && evidence.hasReachablePeer()
             ? remedyForSilentLeaseStore()
-            : Clauses.split(FaultCode.QUORUM_LOST.remedy());
+            : FaultCode.QUORUM_LOST.remedy();
     return down(FaultCode.QUORUM_LOST, text, remedy).withDataRisks(describeWritableLocalServer());
   }
 
   /** Returns the remedy for a node that reaches all sites, but not their lease stores. */
-  private List<String> remedyForSilentLeaseStore() {
-    String repair =
+  private Remedy remedyForSilentLeaseStore() {
+    Remedy repair =
         evidence
             .findBlocker(evidence.localSite(), PromotionBlocker.Kind.NO_QUORUM)
             .map(PromotionBlocker::remedy)
-            .orElse(PromotionBlocker.LEASE_STORE_PORT_REMEDY);
-    List<String> steps = new ArrayList<>(List.of("run mpp status at another site"));
-    steps.addAll(Clauses.split("if this persists, " + repair));
-    return steps;
+            .orElse(Remedy.of(PromotionBlocker.LEASE_STORE_PORT_REMEDY));
+    return Remedy.of("run mpp status at another site").then(repair.withPrefix("if this persists,"));
   }
 
   private String describeLocalKnowledge() {
@@ -101,8 +98,7 @@ record OutageVerdict(
                 "failover is blocked (see mpp ready --blockers %s %s)"
                     .formatted(evidence.name(), site));
     return problems.addOthers(
-        down(FaultCode.FENCE_FAILED, text, Clauses.split(blocker.remedy())),
-        fault -> !fault.site().equals(site));
+        down(FaultCode.FENCE_FAILED, text, blocker.remedy()), fault -> !fault.site().equals(site));
   }
 
   ServiceVerdict describeTakeover(SiteId site) {
@@ -118,21 +114,16 @@ record OutageVerdict(
     return evidence
         .findBlocker(site, PromotionBlocker.Kind.NOT_FENCED)
         .filter(_ -> evidence.isSingleSite())
-        .map(
-            blocker ->
-                down(code, text.withDetail(blocker.description()), Clauses.split(blocker.remedy())))
-        .orElseGet(() -> down(code, text, List.of()));
+        .map(blocker -> down(code, text.withDetail(blocker.description()), blocker.remedy()))
+        .orElseGet(() -> down(code, text, Remedy.NONE));
   }
 
   ServiceVerdict describeSuspendedWrites(PromotionBlocker strict) {
     VerdictText text =
         VerdictText.of(headlinePrefix() + "waiting for a semi-sync replica")
-            .withDetails(Clauses.split(strict.description()))
+            .withDetails(strict.problem().clauses())
             .withDetails(problems.describeWorstFault());
-    List<String> remedy =
-        new ArrayList<>(
-            problems.faults().stream().findFirst().map(problems::remedyFor).orElse(List.of()));
-    remedy.addAll(Clauses.split((remedy.isEmpty() ? "" : "or, ") + strict.remedy()));
+    Remedy remedy = problems.remedyOr(problems.faults().stream().findFirst(), strict.remedy());
     List<String> losses =
         evidence.snapshot().possibleLosses(evidence.service()).stream()
             .map(LossReport::describe)
@@ -145,22 +136,18 @@ record OutageVerdict(
   /**
    * Creates a DOWN verdict with the duration of the outage.
    *
-   * @param remedySteps empty if MPP is expected to end the outage by itself
+   * @param remedy empty if MPP is expected to end the outage by itself
    */
-  ServiceVerdict down(FaultCode code, VerdictText text, List<String> remedySteps) {
+  ServiceVerdict down(FaultCode code, VerdictText text, Remedy remedy) {
     OptionalLong durationMillis =
         history.outageDurationMillis(evidence.name(), evidence.nowNanos());
-    boolean overdue = remedySteps.isEmpty() && durationMillis.orElse(0) >= EXPECTED_RECOVERY_MILLIS;
+    boolean overdue = remedy.isEmpty() && durationMillis.orElse(0) >= EXPECTED_RECOVERY_MILLIS;
     return ServiceVerdict.down(
             code,
             text,
             durationMillis,
-            overdue
-                ? List.of(
-                    "recovery is taking longer than expected",
-                    "run mpp ready --blockers " + evidence.name())
-                : remedySteps)
-        .withRecoversAutomatically(remedySteps.isEmpty());
+            overdue ? Remedy.ifPersistent(MppCommand.blockers(evidence.name())) : remedy)
+        .withRecoversAutomatically(remedy.isEmpty());
   }
 
   /** Returns the code of a promotion in progress, which depends on whether it was requested. */

@@ -111,7 +111,7 @@ public final class ReadinessEvaluator {
               site -> clauses.add("if " + site + " is unreachable, it must first be proven down"));
     }
     if (!failover.remedy().isEmpty()) {
-      clauses.add("-> " + failover.remedy());
+      clauses.add("-> " + evidence.snapshot().commandContext().toLine(failover.remedy()));
     }
     return clauses;
   }
@@ -165,7 +165,12 @@ public final class ReadinessEvaluator {
     return new ReadinessReport.Site(
         site,
         role,
-        blockers.stream().map(blocker -> withRejoinRemedy(blocker, site)).toList(),
+        blockers.stream()
+            .map(
+                blocker ->
+                    WorkInProgress.withRejoinRemedy(
+                        evidence.snapshot(), evidence.service(), site, blocker))
+            .toList(),
         readiness.standbys().stream().filter(standby -> standby.site().equals(site)).toList());
   }
 
@@ -173,25 +178,5 @@ public final class ReadinessEvaluator {
   private boolean isOverruled() {
     FailoverStatus failover = verdict.failover();
     return failover.isUnprotected() || failover.kind() == FailoverStatus.Kind.UNKNOWN;
-  }
-
-  /** Replaces the general advice for an errant server if automatic rejoin is at work or refused. */
-  private PromotionBlocker withRejoinRemedy(PromotionBlocker blocker, SiteId site) {
-    return blocker
-        .server()
-        .flatMap(
-            server ->
-                WorkInProgress.describePendingRejoin(
-                        evidence.snapshot(), evidence.service(), site, server)
-                    .or(
-                        () ->
-                            WorkInProgress.describeRefusedRejoin(
-                                    evidence.snapshot(), evidence.service(), site, server)
-                                .map(command -> "on the MPP host of " + site + ": " + command)))
-        .map(
-            advice ->
-                new PromotionBlocker(
-                    blocker.kind(), blocker.description(), advice, blocker.server()))
-        .orElse(blocker);
   }
 }

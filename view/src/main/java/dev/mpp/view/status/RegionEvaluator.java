@@ -1,6 +1,8 @@
 package dev.mpp.view.status;
 
 import dev.mpp.core.model.HealthCause;
+import dev.mpp.core.model.MppCommand;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.ReplicationStatus;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerState;
@@ -194,13 +196,24 @@ public final class RegionEvaluator {
     if (standbys.isEmpty()) {
       return verdict;
     }
-    List<String> remedy = new ArrayList<>(verdict.remedySteps());
-    remedy.add(
-        "if region %s is powered off and stays off, accept the loss with mpp takeover %s --force"
-            .formatted(lost, evidence.name()));
+    Remedy remedy =
+        verdict
+            .action()
+            .then(
+                "if region %s is powered off and stays off, accept the loss:".formatted(lost),
+                MppCommand.takeover(evidence.name(), findTakeoverSite()));
     return verdict
         .withDetails(List.of("all of region " + lost + " is unreachable"))
         .withDetails(standbys)
-        .withRemedySteps(remedy);
+        .withAction(remedy);
+  }
+
+  /** Returns the local site if it has servers, and otherwise the first reachable site that does. */
+  private SiteId findTakeoverSite() {
+    return evidence
+        .sites()
+        .filter(site -> evidence.pool(site).isPresent())
+        .min(Comparator.comparing(site -> !site.equals(evidence.localSite())))
+        .orElse(evidence.localSite());
   }
 }

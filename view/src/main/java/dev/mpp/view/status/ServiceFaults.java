@@ -3,13 +3,16 @@ package dev.mpp.view.status;
 import dev.mpp.core.diagnosis.Fault;
 import dev.mpp.core.diagnosis.SiteDiagnosis;
 import dev.mpp.core.model.FaultCode;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.SiteId;
+import dev.mpp.core.model.SiteView;
 import dev.mpp.view.snapshot.NodeSnapshot;
 import dev.mpp.view.snapshot.NodeSnapshot.Service;
 import dev.mpp.view.snapshot.WriterEvidence;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.OptionalLong;
 
 /** Collects the current faults of a service from the views of its sites. */
 public final class ServiceFaults {
@@ -31,17 +34,49 @@ public final class ServiceFaults {
     return found;
   }
 
-  private static Fault ofSilentSite(
-      NodeSnapshot snapshot, SiteId site, boolean witness, long nowNanos) {
+  /** Returns the fault of a site without a recent view, with any known reason for its silence. */
+  static Fault ofSilentSite(NodeSnapshot snapshot, SiteId site, boolean witness, long nowNanos) {
     Fault fault = SiteDiagnosis.ofUnreachableSite(site, witness, snapshot.localView());
-    return snapshot.isConnectingTo(site, nowNanos)
-        ? fault
-            .with()
-            .condition(FaultCode.Condition.is("not connected yet"))
-            .detail(snapshot.localView().site() + " has just started")
-            .remedy(FaultCode.NODE_STARTING.remedy())
-            .build()
-        : fault;
+    if (snapshot.isConnectingTo(site, nowNanos)) {
+      return fault
+          .withCondition(FaultCode.Condition.is("not connected yet"))
+          .withDetails(List.of(snapshot.localView().site() + " has just started"))
+          .withRemedy(FaultCode.NODE_STARTING.remedy());
+    }
+    if (!fault.details().isEmpty()) {
+      return fault; // The peer answers, and its handshake fails.
+    }
+    if (snapshot.siteRestrictions().containsKey(site)) {
+      Fault maintenance = SiteDiagnosis.ofMaintenance(site, snapshot.siteRestrictions().get(site));
+      return fault
+          .withDetails(List.of(maintenance.withDisplayName("it").describe(OptionalLong.empty())))
+          .withRemedy(
+              Remedy.of("when the work is finished, start MPP at " + site)
+                  .then(maintenance.remedy().withPrefix("then")));
+    }
+    return snapshot
+        .peer(site)
+        .flatMap(NodeSnapshot.Peer::view)
+        .filter(ServiceFaults::reportsFullDisk)
+        .map(
+            _ ->
+                fault
+                    .withDetails(
+                        List.of(
+                            "its last report showed a full or failing disk, which can stop its node"))
+                    .withRemedy(
+                        Remedy.of(
+                            "free disk space at %s, then start MPP there if it has stopped"
+                                .formatted(site))))
+        .orElse(fault);
+  }
+
+  private static boolean reportsFullDisk(SiteView view) {
+    return view.problems().stream().anyMatch(problem -> problem.code() == FaultCode.DISK_FAILING)
+        || view.pools().stream()
+            .flatMap(pool -> pool.servers().stream())
+            .flatMap(server -> server.facts().stream())
+            .anyMatch(facts -> facts.commitProbe().diskFull());
   }
 
   /** Returns the current faults of a service at one site. */

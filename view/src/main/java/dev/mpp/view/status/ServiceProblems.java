@@ -3,10 +3,9 @@ package dev.mpp.view.status;
 import dev.mpp.core.diagnosis.Fault;
 import dev.mpp.core.diagnosis.SiteDiagnosis;
 import dev.mpp.core.model.FaultCode;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.readiness.Readiness;
-import dev.mpp.core.text.Clauses;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -80,6 +79,7 @@ final class ServiceProblems {
         networkFaults.stream().filter(f -> f.code() == FaultCode.SITE_ISOLATED).map(Fault::site);
     return switch (fault.code()) {
       case INDEPENDENT_PATH_DOWN -> isolated.findAny().isPresent();
+      case RECOVERING -> fault.server().isEmpty() && isolated.anyMatch(fault.site()::equals);
       case SITE_UNREACHABLE ->
           evidence.service().findAddress(fault.site()).isEmpty()
               && isolated.anyMatch(evidence.localSite()::equals);
@@ -91,21 +91,14 @@ final class ServiceProblems {
     return history.faultDurationMillis(evidence.name(), fault, evidence.nowNanos());
   }
 
-  List<String> remedyFor(Fault fault) {
-    return Clauses.split(fault.remedyAt(evidence.localSite()));
+  Remedy remedyFor(Fault fault) {
+    return WorkInProgress.deferManualRepair(
+        evidence.snapshot(), evidence.service(), fault, durationMillis(fault));
   }
 
-  /**
-   * Returns a fault's remedy, with an alternative in its last step.
-   *
-   * @param alternative a single step; empty if there is none
-   */
-  List<String> remedyOr(Optional<Fault> fault, String alternative) {
-    List<String> steps = new ArrayList<>(fault.map(this::remedyFor).orElse(List.of()));
-    if (!alternative.isEmpty()) {
-      steps.add(steps.isEmpty() ? alternative : steps.removeLast() + ", or " + alternative);
-    }
-    return steps;
+  /** Returns the remedy of the fault, if there is one, followed by an alternative. */
+  Remedy remedyOr(Optional<Fault> fault, Remedy alternative) {
+    return fault.map(this::remedyFor).orElse(Remedy.NONE).or(alternative);
   }
 
   VerdictText toText(Fault fault) {
@@ -137,7 +130,7 @@ final class ServiceProblems {
   List<String> describeFailedChecks() {
     List<Readiness.Blocker> blockers = readiness.blockers();
     String more = blockers.size() > 1 ? " (and " + (blockers.size() - 1) + " more: mpp ready)" : "";
-    return blockers.isEmpty() ? List.of() : Clauses.split(blockers.getFirst().problem() + more);
+    return blockers.isEmpty() ? List.of() : List.of(blockers.getFirst().problem() + more);
   }
 
   /**

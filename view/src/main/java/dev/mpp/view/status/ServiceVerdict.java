@@ -1,8 +1,9 @@
 package dev.mpp.view.status;
 
 import dev.mpp.core.Buildable;
+import dev.mpp.core.model.CommandContext;
 import dev.mpp.core.model.FaultCode;
-import dev.mpp.core.text.Clauses;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.view.snapshot.FailsafeCondition;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,7 +21,8 @@ import java.util.OptionalLong;
  * @param text the fault, if any, the writable server and the failover targets
  * @param durationMillis how long the condition has lasted, or empty if unknown
  * @param dataRisks what was lost or is at risk, one fact per entry
- * @param remedySteps what the operator should do, one step or alternative per entry
+ * @param action what the operator should do
+ * @param context words the action for the reader
  * @param recentOutages the outages that are still worth showing, oldest first
  * @param writes where writes go; unlike the level, it tells an outage from missing knowledge
  * @param failover whether another failure would be survived
@@ -34,7 +36,8 @@ public record ServiceVerdict(
     VerdictText text,
     OptionalLong durationMillis,
     List<String> dataRisks,
-    List<String> remedySteps,
+    Remedy action,
+    CommandContext context,
     List<RecentOutage> recentOutages,
     WriteStatus writes,
     FailoverStatus failover,
@@ -43,7 +46,7 @@ public record ServiceVerdict(
 
   public ServiceVerdict {
     dataRisks = List.copyOf(dataRisks);
-    remedySteps = List.copyOf(remedySteps);
+
     recentOutages = List.copyOf(recentOutages);
   }
 
@@ -61,31 +64,32 @@ public record ServiceVerdict(
 
   /** Creates a verdict without a fault, whose level is OK or OBSERVING. */
   static ServiceVerdict healthy(Level level, VerdictText text) {
-    return create(level, Optional.empty(), text, List.of());
+    return create(level, Optional.empty(), text, Remedy.NONE);
   }
 
   /** Creates a DEGRADED verdict of unknown duration. */
-  static ServiceVerdict degraded(FaultCode code, VerdictText text, List<String> remedySteps) {
-    return create(Level.DEGRADED, Optional.of(code), text, remedySteps);
+  static ServiceVerdict degraded(FaultCode code, VerdictText text, Remedy action) {
+    return create(Level.DEGRADED, Optional.of(code), text, action);
   }
 
   static ServiceVerdict down(
-      FaultCode code, VerdictText text, OptionalLong durationMillis, List<String> remedySteps) {
-    return create(Level.DOWN, Optional.of(code), text, remedySteps)
+      FaultCode code, VerdictText text, OptionalLong durationMillis, Remedy action) {
+    return create(Level.DOWN, Optional.of(code), text, action)
         .withDurationMillis(durationMillis)
-        .withRecoversAutomatically(remedySteps.isEmpty());
+        .withRecoversAutomatically(action.isEmpty());
   }
 
   /** {@link VerdictEvaluator} fills in the write status and the failover status last. */
   private static ServiceVerdict create(
-      Level level, Optional<FaultCode> code, VerdictText text, List<String> remedySteps) {
+      Level level, Optional<FaultCode> code, VerdictText text, Remedy action) {
     return new ServiceVerdict(
         level,
         code,
         text,
         OptionalLong.empty(),
         List.of(),
-        remedySteps,
+        action,
+        CommandContext.NONE,
         List.of(),
         WriteStatus.NOT_EVALUATED,
         FailoverStatus.NOT_EVALUATED,
@@ -94,7 +98,17 @@ public record ServiceVerdict(
 
   /** Returns the remedy in one line, or an empty string if there is nothing to do. */
   public String remedy() {
-    return Clauses.join(remedySteps);
+    return context.toLine(action);
+  }
+
+  /** Returns the remedy, with one step or alternative per entry. */
+  public List<String> remedySteps() {
+    return context.render(action);
+  }
+
+  /** Returns a copy for a reader who may be at any site. */
+  public ServiceVerdict forNotification() {
+    return withContext(context.forNotification());
   }
 
   /**
@@ -108,7 +122,7 @@ public record ServiceVerdict(
     if (level != Level.DOWN) {
       recentOutages.forEach(outage -> clauses.add(outage.toSingleLine()));
     }
-    return Clauses.join(clauses) + (remedySteps.isEmpty() ? "" : " -> " + remedy());
+    return String.join("; ", clauses) + (action.isEmpty() ? "" : " -> " + remedy());
   }
 
   /** Like {@link #toSingleLine}, with the cause of the failover status in place of the text. */

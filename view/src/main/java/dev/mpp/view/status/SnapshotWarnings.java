@@ -1,10 +1,13 @@
 package dev.mpp.view.status;
 
+import static dev.mpp.core.model.MppCommand.mpp;
+
 import dev.mpp.core.diagnosis.NodeWarning;
 import dev.mpp.core.model.CommitPacing;
 import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.PromotionBlocker;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.service.health.ReplicationSourceWarnings;
@@ -85,7 +88,8 @@ public final class SnapshotWarnings {
             new NodeWarning(
                 FaultCode.CONFIGURATION_DIFFERS,
                 view.site().name(),
-                view.site() + " runs a different configuration: mpp config diff"));
+                view.site() + " runs a different configuration",
+                Remedy.of(mpp("config diff"))));
       }
     }
     new FailoverTargets(snapshot)

@@ -49,7 +49,7 @@ final class StartupVerdict {
         .code(Optional.of(FaultCode.NODE_STARTING))
         .text(unknown ? text : verdict.text())
         .durationMillis(OptionalLong.empty())
-        .remedySteps(List.of(FaultCode.NODE_STARTING.remedy()))
+        .action(FaultCode.NODE_STARTING.remedy())
         .recoversAutomatically(false)
         .build();
   }

@@ -1,13 +1,17 @@
 package dev.mpp.view.status;
 
+import static dev.mpp.core.model.MppCommand.mpp;
+
 import dev.mpp.core.diagnosis.Fault;
 import dev.mpp.core.diagnosis.GaleraQuorum;
 import dev.mpp.core.diagnosis.SuccessorForecast;
 import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.HealthLevel;
+import dev.mpp.core.model.MppCommand;
 import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.PromotionPurpose;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.ServerView;
@@ -57,7 +61,7 @@ record SuccessorEvaluator(ServiceEvidence evidence, Readiness readiness, SiteId 
             () ->
                 GaleraQuorum.explainLossWithout(lost)
                     .map(loss -> "without " + (singleSite ? "the writer" : active) + ", " + loss)
-                    .map(cause -> prevented(cause).withRemedy(GaleraQuorum.REMEDY)));
+                    .map(cause -> prevented(cause).withRemedy(Remedy.of(GaleraQuorum.REMEDY))));
   }
 
   // A single site
@@ -131,7 +135,7 @@ record SuccessorEvaluator(ServiceEvidence evidence, Readiness readiness, SiteId 
                   eligible.getFirst(),
                   active);
       return create(Kind.PREVENTED, List.of(), summary, cause)
-          .withRemedy("restore the nodes or their links, which mpp list site shows");
+          .withRemedy(Remedy.of("restore the nodes or their links:", MppCommand.LIST_SITES));
     }
     SiteId site = withQuorum.get();
     PromotionBlocker blocker = forecast.findBlockers(site).getFirst();
@@ -178,7 +182,7 @@ record SuccessorEvaluator(ServiceEvidence evidence, Readiness readiness, SiteId 
     return switch (blocker.kind()) {
       case NO_POOL -> site + " does not have the service in its mpp.yml";
       case NOT_SEMI_SYNC_REPLICA -> site + " replicates asynchronously";
-      case NOT_IN_SYNC -> site + " may be missing acknowledged commits";
+      case NOT_IN_SYNC -> site + " is not in sync";
       default -> site + " is not eligible (" + blocker.description() + ")";
     };
   }
@@ -216,7 +220,7 @@ record SuccessorEvaluator(ServiceEvidence evidence, Readiness readiness, SiteId 
       String server = candidates.getFirst().server().address().toString();
       return FailoverStatus.of(Kind.DAMAGED_TARGET, "the mpp schema on " + server + " is damaged")
           .withSummary("a failover to " + server + " would fail")
-          .withRemedy("mpp mysql prepare " + server);
+          .withRemedy(Remedy.of(mpp("mysql prepare", server)));
     }
     String names = String.join(", ", targets);
     return findDoubt()

@@ -1,18 +1,19 @@
 package dev.mpp.view.status;
 
+import static dev.mpp.core.model.MppCommand.mpp;
+
 import dev.mpp.core.check.CheckId;
 import dev.mpp.core.diagnosis.Fault;
 import dev.mpp.core.model.FaultCode;
-import dev.mpp.core.model.HandshakeFailure;
 import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.NodeFault;
+import dev.mpp.core.model.Problem;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.ServerVersion;
 import dev.mpp.core.model.SiteView;
-import dev.mpp.core.text.Clauses;
 import dev.mpp.view.snapshot.NodeSnapshot;
 import dev.mpp.view.snapshot.WriterEvidence;
 import dev.mpp.view.status.ServiceVerdict.Level;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -57,11 +58,8 @@ record VerdictCaveats(ServiceEvidence evidence, ServiceProblems problems) {
       return fault.code();
     }
 
-    String remedy() {
-      return code().remedyFor(node.site())
-          + " (details: mpp status on the MPP host of "
-          + nodeName()
-          + ")";
+    Remedy remedy() {
+      return code().remedyFor(node.site()).then("for details, run", mpp("status").at(nodeName()));
     }
   }
 
@@ -76,25 +74,22 @@ record VerdictCaveats(ServiceEvidence evidence, ServiceProblems problems) {
 
   /** Names the cause if peers are unreachable although the network works. */
   private ServiceVerdict withHandshakeFailures(ServiceVerdict base) {
-    List<HandshakeFailure> failures =
+    List<Problem> failures =
         evidence.snapshot().localView().links().stream()
             .flatMap(link -> link.handshakeFailure().stream())
             .toList();
     if (failures.isEmpty() || base.code().filter(CONNECTIVITY_CODES::contains).isEmpty()) {
       return base;
     }
-    String stated = Clauses.join(base.text().clauses());
+    String stated = base.text().description();
     boolean explainsAll = failures.size() >= evidence.unreachableSiteNames().size();
-    Stream<String> remedy =
-        Stream.concat(
-            failures.stream().flatMap(failure -> Clauses.split(failure.remedy()).stream()),
-            explainsAll ? Stream.empty() : base.remedySteps().stream());
+    Remedy remedy = failures.stream().map(Problem::remedy).reduce(Remedy.NONE, Remedy::then);
     return base.withDetails(
             failures.stream()
-                .map(HandshakeFailure::problem)
+                .map(Problem::description)
                 .filter(problem -> !stated.contains(problem))
                 .toList())
-        .withRemedySteps(remedy.distinct().toList());
+        .withAction(explainsAll ? remedy : remedy.then(base.action()));
   }
 
   /** Reports a writable service as DOWN if its published address fails. */
@@ -135,7 +130,7 @@ record VerdictCaveats(ServiceEvidence evidence, ServiceProblems problems) {
         .code(Optional.of(fault.code()))
         .text(text)
         .durationMillis(problems.durationMillis(fault))
-        .remedySteps(problems.remedyFor(fault))
+        .action(problems.remedyFor(fault))
         .recoversAutomatically(false)
         .build();
   }
@@ -157,18 +152,17 @@ record VerdictCaveats(ServiceEvidence evidence, ServiceProblems problems) {
     VerdictText text = problems.toText(headlines).withDetails(base.text().clauses());
     boolean splitBrain = first.code() == FaultCode.SPLIT_BRAIN;
     boolean down = base.level() == Level.DOWN;
-    List<String> remedy = new ArrayList<>(problems.remedyFor(first));
-    // The usual remedy for errant transactions is already part of the split-brain remedy.
-    if (down || !splitBrain) {
-      remedy.addAll(base.remedySteps());
-    }
+    // A split brain's remedy covers errant transactions, and an isolation explains a missing
+    // target.
+    boolean explained = splitBrain || base.code().equals(Optional.of(FaultCode.NO_FAILOVER_TARGET));
+    Remedy remedy = first.remedy().then(explained && !down ? Remedy.NONE : base.action());
     return base.with()
         .level(down ? Level.DOWN : Level.DEGRADED)
         .code(Optional.of(first.code()))
         .text(text)
         .durationMillis(down ? base.durationMillis() : problems.durationMillis(first))
         .dataRisks(splitBrain ? List.of() : base.dataRisks())
-        .remedySteps(remedy)
+        .action(remedy)
         .recentOutages(splitBrain ? List.of() : base.recentOutages())
         .build();
   }
@@ -228,7 +222,7 @@ record VerdictCaveats(ServiceEvidence evidence, ServiceProblems problems) {
                             && report.code() == FaultCode.DATA_ROLLED_BACK))
             .findFirst();
     if (cause.isEmpty()) {
-      return base.withDetails(descriptions);
+      return withDiskRemedy(base, reports).withDetails(descriptions);
     }
     Report worst = cause.get();
     List<String> others =
@@ -240,8 +234,22 @@ record VerdictCaveats(ServiceEvidence evidence, ServiceProblems problems) {
         .code(Optional.of(worst.code()))
         .text(text)
         .durationMillis(OptionalLong.empty())
-        .remedySteps(Clauses.split(worst.remedy()))
+        .action(worst.remedy())
         .build();
+  }
+
+  /** A node that cannot write to its disk cannot vote, although the network works. */
+  private ServiceVerdict withDiskRemedy(ServiceVerdict base, List<Report> reports) {
+    Remedy repair =
+        reports.stream()
+            .filter(report -> report.code() == FaultCode.DISK_FAILING)
+            .map(Report::remedy)
+            .reduce(Remedy.NONE, Remedy::then);
+    if (repair.isEmpty() || base.code().filter(CONNECTIVITY_CODES::contains).isEmpty()) {
+      return base;
+    }
+    return base.withAction(
+        evidence.unreachableSiteNames().isEmpty() ? repair : repair.then(base.action()));
   }
 
   /** Names the checks that the status OK does not cover. */

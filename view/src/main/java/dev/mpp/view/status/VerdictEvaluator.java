@@ -70,8 +70,9 @@ public final class VerdictEvaluator {
               .withDetails(FailoverPrediction.describeCatchUp(snapshot, service, nowNanos));
     }
     verdict = new VerdictCaveats(evidence, problems).addTo(verdict);
-    return verdict.withRemedySteps(
-        verdict.remedySteps().stream().map(readiness.reseed()::complete).toList());
+    return verdict
+        .withAction(readiness.reseed().complete(verdict.action().forService(service.name())))
+        .withContext(snapshot.commandContext());
   }
 
   /** Returns the failover status from polls alone, for warnings about a planned operation. */

@@ -1,7 +1,7 @@
 package dev.mpp.view.status;
 
 import dev.mpp.core.diagnosis.Fault;
-import dev.mpp.core.text.Clauses;
+import dev.mpp.core.model.Problem;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
@@ -23,19 +23,21 @@ public record VerdictText(String headline, List<String> details, List<String> cl
 
   /** Creates a text whose headline consists of the given clauses. */
   static VerdictText of(String... headline) {
-    return new VerdictText(Clauses.join(List.of(headline)), List.of(), List.of(headline));
+    return new VerdictText(String.join("; ", headline), List.of(), List.of(headline));
+  }
+
+  static VerdictText of(Problem problem) {
+    return of(problem.description()).withDetails(problem.details());
   }
 
   static VerdictText of(Fault fault, OptionalLong durationMillis) {
     return new VerdictText(
-        fault.summarize(durationMillis),
-        Clauses.split(fault.detail()),
-        Clauses.split(fault.describe(durationMillis)));
+        fault.summarize(durationMillis), fault.details(), List.of(fault.describe(durationMillis)));
   }
 
   /** Returns the headline and the details in one line. */
   public String description() {
-    return Clauses.join(clauses);
+    return String.join("; ", clauses);
   }
 
   VerdictText withPrefix(String prefix) {

@@ -1,10 +1,14 @@
 package dev.mpp.view.status;
 
+import static dev.mpp.core.model.MppCommand.mpp;
+
 import dev.mpp.core.diagnosis.Fault;
 import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.LossEvidence;
 import dev.mpp.core.model.LossReport;
+import dev.mpp.core.model.PromotionBlocker;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
@@ -12,9 +16,13 @@ import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.view.snapshot.NodeSnapshot;
 import dev.mpp.view.snapshot.NodeSnapshot.Service;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /** Describes work on a server that an operator should know about before acting. */
 public final class WorkInProgress {
+  /** Automatic rejoin has made its first attempt within this time. */
+  private static final long FIRST_REPAIR_MILLIS = 10_000;
+
   private WorkInProgress() {}
 
   /** Replaces the manual remedy for errant transactions if automatic rejoin decides on them. */
@@ -23,20 +31,53 @@ public final class WorkInProgress {
     if (server == null || fault.code() != FaultCode.ERRANT_TRANSACTIONS) {
       return fault;
     }
-    return describePendingRejoin(snapshot, service, fault.site(), server)
-        .map(fault::withAutomaticRemedy)
-        .or(
-            () ->
-                describeRefusedRejoin(snapshot, service, fault.site(), server)
-                    .map(fault::withRemedy))
+    return findRejoinRemedy(snapshot, service, fault.site(), server)
+        .map(fault::withRemedy)
         .orElse(fault);
+  }
+
+  /** Like {@link #withRejoinRemedy(NodeSnapshot, Service, Fault)}, for a blocker of this site. */
+  public static PromotionBlocker withRejoinRemedy(
+      NodeSnapshot snapshot, Service service, SiteId site, PromotionBlocker blocker) {
+    return blocker
+        .server()
+        .flatMap(server -> findRejoinRemedy(snapshot, service, site, server))
+        .map(blocker::withRemedy)
+        .orElse(blocker);
+  }
+
+  private static Optional<Remedy> findRejoinRemedy(
+      NodeSnapshot snapshot, Service service, SiteId site, ServerAddress server) {
+    return describePendingRejoin(snapshot, service, site, server)
+        .or(() -> describeRefusedRejoin(snapshot, service, site, server));
+  }
+
+  /**
+   * Returns the fault's remedy, preceded by advice to wait while automatic rejoin may not have
+   * looked at the server yet. Views do not show that it repairs harmless errant transactions.
+   */
+  static Remedy deferManualRepair(
+      NodeSnapshot snapshot, Service service, Fault fault, OptionalLong durationMillis) {
+    boolean advisesRejoin =
+        fault.remedy().steps().stream()
+            .flatMap(step -> step.command().stream())
+            .anyMatch(command -> command.words().getFirst().equals("rejoin"));
+    boolean mayRepair =
+        (fault.code() == FaultCode.ERRANT_TRANSACTIONS
+                || fault.code() == FaultCode.REPLICATION_STOPPED)
+            && allowsAutomaticRevert(snapshot, service, fault.site())
+            && snapshot.possibleLosses(service).isEmpty();
+    return advisesRejoin && mayRepair && durationMillis.orElse(Long.MAX_VALUE) < FIRST_REPAIR_MILLIS
+        ? Remedy.of("wait a few seconds while MPP checks whether it can repair the server")
+            .then(fault.remedy().withPrefix("if this persists,"))
+        : fault.remedy();
   }
 
   /**
    * Returns what to tell an operator about a server whose errant transactions automatic rejoin is
    * checking or reverting, or empty if the operator has to act.
    */
-  public static Optional<String> describePendingRejoin(
+  public static Optional<Remedy> describePendingRejoin(
       NodeSnapshot snapshot, Service service, SiteId site, ServerAddress server) {
     ServerView view = findErrantServer(snapshot, service, site, server).orElse(null);
     if (view == null || !allowsAutomaticRevert(snapshot, service, site)) {
@@ -47,8 +88,8 @@ public final class WorkInProgress {
         .or(() -> Optional.of("check").filter(_ -> awaitsReport(snapshot, service, view)))
         .map(
             step ->
-                "wait for automatic rejoin to %s the errant transactions; if this persists, see the warnings of mpp status --at %s"
-                    .formatted(step, site))
+                Remedy.of("wait for automatic rejoin to %s the errant transactions".formatted(step))
+                    .then("if this persists, read the warnings:", mpp("status").at(site)))
         .or(() -> describeXaRepair(snapshot, service, site, server));
   }
 
@@ -86,7 +127,7 @@ public final class WorkInProgress {
   }
 
   /** Views do not say whether the ACTIVE site has refused a repair, so the advice covers both. */
-  private static Optional<String> describeXaRepair(
+  private static Optional<Remedy> describeXaRepair(
       NodeSnapshot snapshot, Service service, SiteId site, ServerAddress server) {
     boolean hasErrantXa =
         snapshot.lastKnownPool(site, service.name()).stream()
@@ -98,10 +139,14 @@ public final class WorkInProgress {
         .filter(_ -> hasErrantXa)
         .map(
             active ->
-                ("MPP repairs errant XA commits itself, so first read mpp journal --kind rejoin --at %s;"
-                        + " only for what it has refused, or for other transactions, on the MPP host of %s: %s")
-                    .formatted(
-                        active, site, FaultCode.ERRANT_TRANSACTIONS.remedyFor(site, server)));
+                Remedy.of(
+                        "MPP repairs errant XA commits itself, so first run",
+                        mpp("journal --kind rejoin").at(active))
+                    .then(
+                        FaultCode.ERRANT_TRANSACTIONS
+                            .remedyFor(site, server)
+                            .withPrefix(
+                                "only for what it has refused, or for other transactions,")));
   }
 
   private static Optional<ServerView> findErrantServer(
@@ -114,7 +159,7 @@ public final class WorkInProgress {
   }
 
   /** Returns the command that repairs a server whose automatic rejoin was refused, if it was. */
-  static Optional<String> describeRefusedRejoin(
+  private static Optional<Remedy> describeRefusedRejoin(
       NodeSnapshot snapshot, Service service, SiteId site, ServerAddress server) {
     return findReportWithoutLoss(snapshot, service, site, server)
         .filter(_ -> hasRefusedRejoin(snapshot, service, site))

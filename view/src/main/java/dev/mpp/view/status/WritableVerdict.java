@@ -1,21 +1,26 @@
 package dev.mpp.view.status;
 
+import static dev.mpp.core.model.MppCommand.mpp;
+
 import dev.mpp.core.check.CheckId;
 import dev.mpp.core.diagnosis.Fault;
+import dev.mpp.core.diagnosis.SiteDiagnosis;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.NetworkAlert;
+import dev.mpp.core.model.Problem;
 import dev.mpp.core.model.PromotionPurpose;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.readiness.Readiness;
-import dev.mpp.core.text.Clauses;
 import dev.mpp.view.status.ServiceVerdict.Level;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.stream.Stream;
 
 /**
  * Describes a service that accepts writes. The first matching row is the headline, and the other
@@ -50,12 +55,8 @@ record WritableVerdict(
         .map(
             finding ->
                 ServiceVerdict.degraded(
-                    code,
-                    text.withDetails(Clauses.split(finding.description())),
-                    Clauses.split(finding.remedy())))
-        .orElseGet(
-            () ->
-                ServiceVerdict.degraded(code, text, Clauses.split(code.remedyFor(evidence.name()))))
+                    code, text.withDetail(finding.description()), finding.remedy()))
+        .orElseGet(() -> ServiceVerdict.degraded(code, text, code.remedy()))
         .withDataRisks(describeDataRisks());
   }
 
@@ -70,7 +71,7 @@ record WritableVerdict(
     String standby = outlook.isPossible() && !failover.isPossible() ? "" : outlook.summary();
     boolean hasRegularTarget = hasTargetOutsideHoldDown(active);
     List<Fault> faults =
-        problems.faults().stream()
+        withDisconnectedReplicas(problems.faults())
             .filter(fault -> !hasRegularTarget || !isServerRecovery(fault))
             .toList();
     List<String> failedChecks = problems.describeFailedChecks();
@@ -81,20 +82,18 @@ record WritableVerdict(
             .flatMap(pool -> pool.findAlert(NetworkAlert.Kind.CHECKPOINTS_FAILING));
     String possibleIsolation =
         failingCheckpoints
-            .map(alert -> active + " may be isolated (" + alert.detail() + ")")
+            .map(alert -> active + " may be isolated (" + alert.problem().describe() + ")")
             .orElse("");
 
-    Optional<OperatorHold> hold = OperatorHold.find(evidence);
+    Optional<Problem> hold = OperatorHold.find(evidence);
     if (hold.isPresent()) {
       VerdictText text =
-          hold.get()
-              .text()
+          VerdictText.of(hold.get())
               .withDetail(writable)
               .withDetails(problems.describeRemaining(faults))
               .withDetails(failedChecks)
               .withDetail(possibleIsolation);
-      return ServiceVerdict.degraded(
-          hold.get().code(), text, problems.remedyOr(Optional.empty(), hold.get().remedy()));
+      return ServiceVerdict.degraded(hold.get().code(), text, hold.get().remedy());
     }
     if (!faults.isEmpty()) {
       Fault worst = faults.getFirst();
@@ -116,11 +115,11 @@ record WritableVerdict(
               .withDetail(writable)
               .withDetails(failedChecks)
               .withDetail(possibleIsolation);
-      String remedy =
+      Remedy remedy =
           outlook.remedy().isEmpty()
               ? FaultCode.NO_FAILOVER_TARGET.remedyFor(evidence.name())
               : outlook.remedy();
-      return ServiceVerdict.degraded(FaultCode.NO_FAILOVER_TARGET, text, List.of(remedy));
+      return ServiceVerdict.degraded(FaultCode.NO_FAILOVER_TARGET, text, remedy);
     }
     if (!failedChecks.isEmpty()) {
       VerdictText text =
@@ -129,34 +128,51 @@ record WritableVerdict(
               .withDetail(writable)
               .withDetail(standby)
               .withDetail(possibleIsolation);
-      String remedy = problems.readiness().blockers().getFirst().finding().remedy();
-      return ServiceVerdict.degraded(FaultCode.READINESS_CHECK_FAILED, text, Clauses.split(remedy));
+      Remedy remedy = problems.readiness().blockers().getFirst().finding().remedy();
+      return ServiceVerdict.degraded(FaultCode.READINESS_CHECK_FAILED, text, remedy);
     }
     if (failingCheckpoints.isPresent()) {
       NetworkAlert alert = failingCheckpoints.get();
       VerdictText text =
           VerdictText.of(active + " may be isolated")
-              .withDetails(Clauses.split(alert.detail()))
+              .withDetails(alert.problem().clauses())
               .withDetail(writable)
               .withDetail(standby);
-      return ServiceVerdict.degraded(FaultCode.SITE_ISOLATED, text, Clauses.split(alert.remedy()));
+      return ServiceVerdict.degraded(FaultCode.SITE_ISOLATED, text, alert.problem().remedy());
     }
     if (writes.state() == WriteStatus.State.NOT_WRITABLE) {
       return ServiceVerdict.down(
           FaultCode.COMMITS_FAILING,
           VerdictText.of(writable).withDetail("writes go to " + writes.description()),
           OptionalLong.empty(),
-          List.of("if this persists, run mpp journal"));
+          Remedy.ifPersistent(mpp("journal").at(active)));
     }
     return ServiceVerdict.healthy(
         Level.OK, standby.isEmpty() ? VerdictText.of(writable) : VerdictText.of(writable, standby));
+  }
+
+  /** Adds the replicas that have lost a working source, at the sites without another fault. */
+  private Stream<Fault> withDisconnectedReplicas(List<Fault> faults) {
+    List<SiteId> faultySites =
+        Stream.concat(faults.stream(), problems.networkFaults().stream()).map(Fault::site).toList();
+    Stream<Fault> disconnected =
+        evidence
+            .sites()
+            .filter(
+                site -> writes.state() == WriteStatus.State.WRITABLE && !faultySites.contains(site))
+            .flatMap(
+                site ->
+                    evidence.pool(site).stream()
+                        .flatMap(
+                            pool -> SiteDiagnosis.ofDisconnectedReplicas(site, pool).stream()));
+    return Stream.concat(faults.stream(), disconnected);
   }
 
   private String describeWrites() {
     return switch (writes.state()) {
       case WRITABLE -> "writable";
       case UNKNOWN -> "last seen writable";
-      case NOT_WRITABLE -> "no writes complete";
+      case NOT_WRITABLE -> "not writable";
     };
   }
 

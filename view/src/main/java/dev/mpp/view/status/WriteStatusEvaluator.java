@@ -150,8 +150,7 @@ record WriteStatusEvaluator(ServiceEvidence evidence) {
           ? WriteStatus.unknown(site + " is taking over", evidence.reportAgeMillis(site))
           : evaluateServer(site, lastWriter.get());
     }
-    if (!FailsafeVerdict.describeUnfencedWriter(evidence).isEmpty()
-        && evidence.servers(site).noneMatch(this::isStoppedFailsafeWriter)) {
+    if (!FailsafeVerdict.describeUnfencedWriter(evidence).isEmpty()) {
       return WriteStatus.unknown(
           FailsafeVerdict.describeUnfencedWriter(evidence), evidence.reportAgeMillis(site));
     }
@@ -167,8 +166,7 @@ record WriteStatusEvaluator(ServiceEvidence evidence) {
                             .map(ServerView::address)
                             .noneMatch(writer::equals));
     if (unlisted.isPresent()) {
-      return WriteStatus.unknown(
-          unlisted.get() + " is not in mpp.yml, and may still be writable", OptionalLong.empty());
+      return WriteStatus.unknown(describeWriterOutside(site, unlisted.get()), OptionalLong.empty());
     }
     // At a single site, a server can stay writable without a lease.
     Optional<ServerView> unfenced =
@@ -199,9 +197,25 @@ record WriteStatusEvaluator(ServiceEvidence evidence) {
             : evidence.leaseStoreAgeMillis());
   }
 
-  private boolean isStoppedFailsafeWriter(ServerView server) {
-    return evidence.entry().failsafe().filter(g -> g.server().equals(server.address())).isPresent()
-        && server.pollFailure().filter(PollFailure::indicatesServerDown).isPresent();
+  /** Describes a recorded writer that is not a server of the last ACTIVE site. */
+  private String describeWriterOutside(SiteId lastSite, ServerAddress writer) {
+    Optional<SiteId> writerSite =
+        evidence
+            .sites()
+            .filter(
+                site ->
+                    evidence
+                        .snapshot()
+                        .lastKnownServers(site, evidence.name())
+                        .anyMatch(server -> server.address().equals(writer)))
+            .findFirst()
+            .or(() -> evidence.entry().lastWriterSite().filter(site -> !site.equals(lastSite)));
+    if (writerSite.isEmpty()) {
+      return writer + " is not in mpp.yml, and may still be writable";
+    }
+    return evidence.activeSite().equals(writerSite)
+        ? writerSite.get() + " is promoting " + writer
+        : writer + " was being promoted, and may be writable";
   }
 
   /**

@@ -181,7 +181,8 @@ public final class SnapshotFixtures {
         "",
         false,
         TrafficView.NONE,
-        List.of());
+        List.of(),
+        "");
   }
 
   public static SiteView.PoolView eligiblePool(

@@ -20,6 +20,7 @@ import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.LossEvidence;
 import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.PollFailure;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServerType;
@@ -414,9 +415,11 @@ class OutageHistoryTest {
   @Test
   void outageOfFailingAddressIncludesItsDetection() {
     advanceMillis(2_000);
-    site2Alerts = List.of(new NetworkAlert(NetworkAlert.Kind.ADDRESS_NOT_CHECKED, "waiting", ""));
+    site2Alerts =
+        List.of(new NetworkAlert(NetworkAlert.Kind.ADDRESS_NOT_CHECKED, "waiting", Remedy.NONE));
     advanceMillis(5_000);
-    site2Alerts = List.of(new NetworkAlert(NetworkAlert.Kind.ADDRESS_FAILING, "refused", ""));
+    site2Alerts =
+        List.of(new NetworkAlert(NetworkAlert.Kind.ADDRESS_FAILING, "refused", Remedy.NONE));
     advanceMillis(2_000);
     var done = new SwitchoverEntry.Outcome("1", SITE1, true, "");
     settings = settings.withLastSwitchover(Optional.of(done));
@@ -430,9 +433,10 @@ class OutageHistoryTest {
   @Test
   void outageOfIsolatedSiteIncludesItsDetection() {
     advanceMillis(2_000);
-    site2Alerts = List.of(new NetworkAlert(NetworkAlert.Kind.CHECKPOINTS_FAILING, "failed", ""));
+    site2Alerts =
+        List.of(new NetworkAlert(NetworkAlert.Kind.CHECKPOINTS_FAILING, "failed", Remedy.NONE));
     advanceMillis(5_000);
-    site2Alerts = List.of(new NetworkAlert(NetworkAlert.Kind.ISOLATED, "failed", ""));
+    site2Alerts = List.of(new NetworkAlert(NetworkAlert.Kind.ISOLATED, "failed", Remedy.NONE));
     advanceMillis(2_000);
     var done = new SwitchoverEntry.Outcome("1", SITE1, true, "");
     settings = settings.withLastSwitchover(Optional.of(done));

@@ -20,7 +20,6 @@ import dev.mpp.core.model.FailoverPhase;
 import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.GaleraStatus;
 import dev.mpp.core.model.GtidSet;
-import dev.mpp.core.model.HandshakeFailure;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.LoginProbeResult;
@@ -29,7 +28,9 @@ import dev.mpp.core.model.LossReport;
 import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.NodeFault;
 import dev.mpp.core.model.PollFailure;
+import dev.mpp.core.model.Problem;
 import dev.mpp.core.model.PromotionBlocker;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.ReseedAdvice;
 import dev.mpp.core.model.SemiSyncStatus;
 import dev.mpp.core.model.SemiSyncStatusBuilder;
@@ -306,9 +307,9 @@ public class ServiceVerdictTest {
   @Test
   void degradedByProblemOfAnotherNodeOnlyIfItAffectsTheService() {
     assertVerdict(
-        "DEGRADED mysql.eraser.com site3 has an expired certificate; writable at site1 (10.1.0.1);"
-            + " site2 ready to take over -> renew the certificate and replace its files; no restart"
-            + " is needed (details: mpp status on the MPP host of site3) [certificate-expiring]",
+        "DEGRADED mysql.eraser.com site3 has an expired certificate; writable at site1 "
+            + "(10.1.0.1); site2 ready to take over -> renew the certificate and replace its files;"
+            + " no restart is needed; for details, run mpp status --at site3 [certificate-expiring]",
         withWitnessFault(
             new NodeFault(
                 FaultCode.CERTIFICATE_EXPIRING, "has an expired certificate", Optional.empty())));
@@ -435,7 +436,7 @@ public class ServiceVerdictTest {
     return "DEGRADED mysql.eraser.com "
         + cause
         + ", so site2 would have no quorum if site1 were lost; writable at site1 (10.1.0.1)"
-        + " -> restore the nodes or their links, which mpp list site shows [no-failover-target]";
+        + " -> restore the nodes or their links: mpp list site [no-failover-target]";
   }
 
   private static ServiceVerdict evaluate(NodeSnapshot snapshot) {
@@ -470,7 +471,8 @@ public class ServiceVerdictTest {
   @Test
   void remedyFromAnotherSiteIsListedStepByStep() {
     var isolated =
-        new NetworkAlert(NetworkAlert.Kind.ISOLATED, "probes failed", "repair it; then wait");
+        new NetworkAlert(
+            NetworkAlert.Kind.ISOLATED, "probes failed", Remedy.of("repair it", "then wait"));
     ServiceVerdict verdict =
         evaluate(
             SnapshotFixtures.paused(
@@ -556,14 +558,14 @@ public class ServiceVerdictTest {
             + "MPP's login",
         observed("its configuration", refused));
     assertVerdict(
-        "DEGRADED mysql.eraser.com site2's database is down (connection refused); not "
-            + "managed by MPP since ann released it; at that time the primary was at site1 "
-            + "(10.1.0.1); servers are shown as FAILED because they refuse MPP's login -> check "
-            + "each server with mpp status --all [server-down]",
+        "DEGRADED mysql.eraser.com site2's database is down (connection refused); not managed"
+            + " by MPP since ann released it; at that time the primary was at site1 (10.1.0.1); "
+            + "servers are shown as FAILED because they refuse MPP's login -> check each server: "
+            + "mpp status --all [server-down]",
         observed("moving away", withPollFailures(PollFailure.AUTHENTICATION, PollFailure.REFUSED)));
     assertVerdict(
-        "DOWN mysql.eraser.com no primary found; observe mode: MPP makes no changes -> "
-            + "check each server with mpp status --all [no-primary]",
+        "DOWN mysql.eraser.com no primary found; observe mode: MPP makes no changes -> check "
+            + "each server: mpp status --all [no-primary]",
         withLease(
             observed("", refused),
             lease ->
@@ -572,8 +574,8 @@ public class ServiceVerdictTest {
                         Optional.of(
                             ManagementState.observedByConfiguration(site, Optional.of(site)))))));
     assertVerdict(
-        "DOWN mysql.eraser.com no primary found; observe mode: MPP makes no changes -> "
-            + "check each server with mpp status --all [no-primary]",
+        "DOWN mysql.eraser.com no primary found; observe mode: MPP makes no changes -> check "
+            + "each server: mpp status --all [no-primary]",
         observed("moving away", healthySnapshot(STANDBY)));
   }
 
@@ -588,17 +590,17 @@ public class ServiceVerdictTest {
             + "changes",
         observed("", healthySnapshot(withoutDeadMan(), STANDBY)));
     assertVerdict(
-        "DOWN mysql.eraser.com no primary found; observe mode: MPP makes no changes -> "
-            + "check each server with mpp status --all [no-primary]",
+        "DOWN mysql.eraser.com no primary found; observe mode: MPP makes no changes -> check "
+            + "each server: mpp status --all [no-primary]",
         observed("", healthySnapshot(STANDBY)));
     assertVerdict(
         "DEGRADED mysql.eraser.com 10.1.0.2:3306 at site1 is down; primary at site1 "
-            + "(10.1.0.1); observe mode: MPP makes no changes -> check each server with mpp "
-            + "status --all [server-down]",
+            + "(10.1.0.1); observe mode: MPP makes no changes -> check each server: mpp status "
+            + "--all [server-down]",
         observed("", healthySnapshot(ACTIVE, failed(SnapshotFixtures.SITE1_SECONDARY, ""))));
     assertVerdict(
-        "DEGRADED mysql.eraser.com site2 is unreachable; primary at site1 (10.1.0.1); "
-            + "observe mode: MPP makes no changes -> check each server with mpp status --all "
+        "DEGRADED mysql.eraser.com site2 is unreachable; primary at site1 (10.1.0.1); observe"
+            + " mode: MPP makes no changes -> check each server: mpp status --all "
             + "[site-unreachable]",
         observed("", healthySnapshot().withPeers(List.of())));
     assertVerdict(
@@ -636,15 +638,15 @@ public class ServiceVerdictTest {
         withSite2Blocker(PromotionBlocker.Kind.HOLD_DOWN, recover));
     assertVerdict(
         "DEGRADED mysql.eraser.com site2 is not eligible for failover (why); writable at "
-            + "site1 (10.1.0.1); no site to fail over to (local standby: 10.1.0.2:3306) -> on the"
-            + " MPP host of site2: recover it [site-not-eligible]",
+            + "site1 (10.1.0.1); no site to fail over to (local standby: 10.1.0.2:3306) -> recover "
+            + "it [site-not-eligible]",
         withSite2Blocker(PromotionBlocker.Kind.INCOMPLETE_DATA, "recover it"));
     ServerView back = failed(SnapshotFixtures.SITE2_PRIMARY, "").withConsecutiveFailures(0);
     assertVerdict(
-        "DEGRADED mysql.eraser.com site2's database is recovering (it responds again, and "
-            + "MPP is waiting for it to stay healthy); writable at site1 (10.1.0.1); no site to "
-            + "fail over to (local standby: 10.1.0.2:3306) -> on the MPP host of site2: wait, or "
-            + "skip the wait with mpp recover 10.2.0.1:3306 [recovering]",
+        "DEGRADED mysql.eraser.com site2's database is recovering (it responds again, and MPP"
+            + " is waiting for it to stay healthy); writable at site1 (10.1.0.1); no site to fail "
+            + "over to (local standby: 10.1.0.2:3306) -> wait, or skip the wait on the MPP host of "
+            + "site2: mpp recover 10.2.0.1:3306 [recovering]",
         withSite2Pool(
             withSite2Blocker(PromotionBlocker.Kind.NOT_IN_SYNC, "catch up"),
             pool -> pool.withServers(List.of(back))));
@@ -755,11 +757,11 @@ public class ServiceVerdictTest {
   @Test
   void degradedWithoutDeadManSwitch() {
     assertVerdict(
-        "DEGRADED mysql.eraser.com 10.1.0.1:3306 at site1 has no working dead-man switch "
-            + "(it would stay writable if its MPP node died); writable at site1 (10.1.0.1); site2"
-            + " ready to take over -> stop any backup that holds a lock on 10.1.0.1:3306; "
-            + "otherwise run SET GLOBAL event_scheduler = ON there, or mpp mysql prepare "
-            + "10.1.0.1:3306 [no-dead-man-switch]",
+        "DEGRADED mysql.eraser.com 10.1.0.1:3306 at site1 has no working dead-man switch (it "
+            + "would stay writable if its MPP node died); writable at site1 (10.1.0.1); site2 ready"
+            + " to take over -> stop any backup that holds a lock on 10.1.0.1:3306; otherwise run "
+            + "SET GLOBAL event_scheduler = ON there, or run mpp mysql prepare 10.1.0.1:3306 "
+            + "[no-dead-man-switch]",
         healthySnapshot(withoutDeadMan(), STANDBY));
   }
 
@@ -792,8 +794,10 @@ public class ServiceVerdictTest {
                         -1,
                         SiteView.ViewId.NONE,
                         Optional.of(
-                            new HandshakeFailure(
-                                "TLS with " + peer.site() + " fails", "correct the clock"))))
+                            new Problem(
+                                FaultCode.SITE_UNREACHABLE,
+                                "TLS with " + peer.site() + " fails",
+                                Remedy.of("correct the clock")))))
             .toList();
     NodeSnapshot snapshot =
         healthy.withPeers(peers).withLocalView(healthy.localView().withLinks(links));
@@ -878,9 +882,9 @@ public class ServiceVerdictTest {
         healthySnapshot(
             activeWithCommitOutcome(CommitProbe.Outcome.FAILED, "the disk is full"), STANDBY));
     assertVerdict(
-        "DEGRADED mysql.eraser.com 10.1.0.1:3306 at site1 is waiting for a semi-sync ACK; "
-            + "no writes complete at site1 (10.1.0.1) -> start the standby "
-            + "server, or restart its replication [waiting-for-ack]",
+        "DEGRADED mysql.eraser.com 10.1.0.1:3306 at site1 is waiting for a semi-sync ACK; not"
+            + " writable at site1 (10.1.0.1) -> start the standby server, or restart its "
+            + "replication [waiting-for-ack]",
         healthySnapshot(
             activeWithCommitOutcome(CommitProbe.Outcome.WAITS_FOR_REPLICA, "it waits"), STANDBY));
     ServerView behindOthers = activeWithCommitOutcome(CommitProbe.Outcome.STALLED, "a lock");
@@ -895,9 +899,9 @@ public class ServiceVerdictTest {
             .build();
     var facts = behindOthers.facts().map(f -> f.withSemiSync(others));
     assertVerdict(
-        "DEGRADED mysql.eraser.com 10.1.0.1:3306 at site1 is waiting for a semi-sync ACK; "
-            + "no writes complete at site1 (10.1.0.1) -> start the standby "
-            + "server, or restart its replication [waiting-for-ack]",
+        "DEGRADED mysql.eraser.com 10.1.0.1:3306 at site1 is waiting for a semi-sync ACK; not"
+            + " writable at site1 (10.1.0.1) -> start the standby server, or restart its "
+            + "replication [waiting-for-ack]",
         healthySnapshot(behindOthers.withFacts(facts), STANDBY));
   }
 
@@ -905,10 +909,10 @@ public class ServiceVerdictTest {
   void stalledCommitsPredictFailoverOnlyIfPollsFail() {
     ServerView hangs = activeWithCommitOutcome(CommitProbe.Outcome.STALLED, "a lock");
     assertVerdict(
-        "DOWN mysql.eraser.com not writable: 10.1.0.1:3306 at site1 cannot commit (a lock);"
-            + " MPP has not failed over: no proof -> wait if its binary log file is growing;"
-            + " otherwise check 10.1.0.1:3306 for a full or stalled disk and for blocking locks,"
-            + " or run mpp failover mysql.eraser.com [commits-failing]",
+        "DOWN mysql.eraser.com not writable: 10.1.0.1:3306 at site1 cannot commit (a lock); "
+            + "MPP has not failed over: no proof -> wait if its binary log file is growing; "
+            + "otherwise check 10.1.0.1:3306 for a full or stalled disk and for blocking locks; or "
+            + "run mpp failover mysql.eraser.com [commits-failing]",
         healthySnapshot(
             hangs.withCause(HealthCause.Kind.COMMITS_STALLED.withDetail("no proof")), STANDBY));
     assertVerdict(
@@ -917,8 +921,8 @@ public class ServiceVerdictTest {
         healthySnapshot(hangs.withConsecutiveFailures(1), STANDBY));
     assertVerdict(
         "DOWN mysql.eraser.com not writable: site1's database has failed (the server is in "
-            + "offline mode); MPP has not failed over -> run SET GLOBAL "
-            + "offline_mode = OFF on 10.1.0.1:3306, or run mpp failover mysql.eraser.com [server-failed]",
+            + "offline mode); MPP has not failed over -> run SET GLOBAL offline_mode = OFF on "
+            + "10.1.0.1:3306; or run mpp failover mysql.eraser.com [server-failed]",
         healthySnapshot(
             ACTIVE.withFacts(
                 ACTIVE.facts().map(f -> f.withVitals(f.vitals().inOfflineMode(true))))));
@@ -992,10 +996,10 @@ public class ServiceVerdictTest {
             snapshot.withPeers(List.of(unreachable)),
             lease -> lease.holder(Optional.of(SITE2), "site1-run-1"));
     assertVerdict(
-        "DOWN mysql.eraser.com the other site is unreachable but not proven down; no site "
-            + "is ACTIVE as far as site1 knows, but the other site may have accepted writes and "
-            + "may still be writable -> run mpp status at the other site; if that site is down, "
-            + "see mpp ready --blockers mysql.eraser.com site1 [peer-not-proven-down]",
+        "DOWN mysql.eraser.com the other site is unreachable but not proven down; no site is "
+            + "ACTIVE as far as site1 knows, but the other site may have accepted writes and may "
+            + "still be writable -> run mpp status at the other site; if that site is down, run mpp"
+            + " ready --blockers mysql.eraser.com site1 [peer-not-proven-down]",
         SnapshotFixtures.withLeaseEnd(snapshot, SnapshotFixtures.NOW_NANOS - SECOND_NANOS));
   }
 
@@ -1006,8 +1010,8 @@ public class ServiceVerdictTest {
         f.withVitals(f.vitals().withLogin(new LoginProbeResult(false, "trust it")));
     assertVerdict(
         "DEGRADED mysql.eraser.com 10.1.0.2:3306 at site1 needs attention (trust it); "
-            + "writable at site1 (10.1.0.1); site2 ready to take over -> follow the message for "
-            + "10.1.0.2:3306 in mpp status --all [needs-attention]",
+            + "writable at site1 (10.1.0.1); site2 ready to take over -> follow the server's "
+            + "message: mpp status --all [needs-attention]",
         healthySnapshot(ACTIVE, STANDBY.withFacts(Optional.of(warned))));
     var full = Optional.of(warned.withVitals(warned.vitals().withUnwritableReason("no room")));
     assertVerdict(
@@ -1035,15 +1039,15 @@ public class ServiceVerdictTest {
     var pin = new SiteView.OverrideView(ServerOverride.parse("state", "ACTIVE"), 0, "ann", "why");
     ServerView pinned = ACTIVE.withOverride(Optional.of(pin));
     assertVerdict(
-        "DEGRADED mysql.eraser.com 10.1.0.1:3306 is pinned ACTIVE by ann; automatic "
-            + "failover is disabled; writable at site1 (10.1.0.1) -> on the MPP host of site1: "
-            + "mpp server unset 10.1.0.1:3306 [server-override]",
+        "DEGRADED mysql.eraser.com 10.1.0.1:3306 is pinned ACTIVE by ann; automatic failover "
+            + "is disabled; writable at site1 (10.1.0.1) -> mpp server unset 10.1.0.1:3306 "
+            + "[server-override]",
         healthySnapshot(pinned, STANDBY));
     assertVerdict(
-        "DOWN mysql.eraser.com writes are unconfirmed: 10.1.0.1:3306 at site1 is unreachable; "
-            + "10.1.0.1:3306 is pinned ACTIVE by ann; automatic failover is disabled -> restart "
-            + "the server at 10.1.0.1:3306, or on the MPP host of site1: mpp server unset "
-            + "10.1.0.1:3306 [server-unreachable]",
+        "DOWN mysql.eraser.com writes are unconfirmed: 10.1.0.1:3306 at site1 is unreachable;"
+            + " 10.1.0.1:3306 is pinned ACTIVE by ann; automatic failover is disabled -> restart "
+            + "the server at 10.1.0.1:3306; or run mpp server unset 10.1.0.1:3306 "
+            + "[server-unreachable]",
         healthySnapshot(pinned.withMeasured(HealthLevel.OK_CRITICAL), STANDBY));
   }
 
@@ -1051,8 +1055,8 @@ public class ServiceVerdictTest {
   void reportsNoLocalFailoverWhilePaused() {
     assertVerdict(
         "DOWN mysql.eraser.com not writable: 10.1.0.1:3306 at site1 is down; automatic "
-            + "failover is paused by ann; reason: firmware -> start the database at 10.1.0.1:3306"
-            + " (systemctl start mariadb), or mpp resume mysql.eraser.com [server-down]",
+            + "failover is paused by ann; reason: firmware -> start the database at 10.1.0.1:3306 "
+            + "(systemctl start mariadb); or run mpp resume mysql.eraser.com [server-down]",
         SnapshotFixtures.paused(
             healthySnapshot(failed(SnapshotFixtures.SITE1_PRIMARY, ""), STANDBY)));
   }
@@ -1123,7 +1127,7 @@ public class ServiceVerdictTest {
     NodeSnapshot snapshot = withLease(healthySnapshot(STANDBY), lease -> lease.serving(false));
     history.update(snapshot, SnapshotFixtures.NOW_NANOS, 0);
     assertEquals(
-        "recovery is taking longer than expected; run mpp ready --blockers mysql.eraser.com",
+        "if this persists, run mpp ready --blockers mysql.eraser.com",
         VerdictEvaluator.evaluate(
                 snapshot, snapshot.services().getFirst(), history, SnapshotFixtures.NOW_NANOS)
             .remedy());
@@ -1214,7 +1218,7 @@ public class ServiceVerdictTest {
   }
 
   private static List<NetworkAlert> alert(NetworkAlert.Kind kind, String detail) {
-    return List.of(new NetworkAlert(kind, detail, "repair it"));
+    return List.of(new NetworkAlert(kind, detail, Remedy.of("repair it")));
   }
 
   @Test
@@ -1447,8 +1451,7 @@ public class ServiceVerdictTest {
   void splitBrainReportedByPeerIsTheHeadline() {
     assertVerdict(
         "DEGRADED mysql.eraser.com split brain: both were ACTIVE; writable at site1 "
-            + "(10.1.0.1); site2 ready to take over -> on the MPP host of site2: repair it "
-            + "[split-brain]",
+            + "(10.1.0.1); site2 ready to take over -> repair it [split-brain]",
         withSite2Pool(
             healthySnapshot(),
             pool -> pool.withAlerts(alert(NetworkAlert.Kind.SPLIT_BRAIN, "both were ACTIVE"))));

@@ -411,7 +411,7 @@ class DashboardIT {
   private void assertCommandsOfRemediesAreComplete() {
     int commands = 0;
     for (FaultCode code : FaultCode.values()) {
-      String remedy = code.remedy().replaceAll("\\{}|HOST:PORT", "10.1.0.1:3306");
+      String remedy = code.remedy().toString().replaceAll("\\{}|HOST:PORT", "10.1.0.1:3306");
       List<?> pieces =
           (List<?>)
               page.evaluate(

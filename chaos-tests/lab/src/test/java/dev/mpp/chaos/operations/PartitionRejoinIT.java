@@ -36,7 +36,7 @@ class PartitionRejoinIT {
   private static final int REFUSALS = Integer.getInteger("rejoin.refusals", 2);
   private static final Pattern ACTION_COMMAND =
       Pattern.compile(
-          "Action.*?(mpp rejoin [\\d.:]+(?: --(?:out|admin|donor) [\\w./:-]*\\w| --[a-z-]+)+)");
+          "Action.*?(mpp rejoin [\\d.:]+(?: --(?:out|admin|donor|config) [\\w./:-]*\\w| --[a-z-]+)+)");
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   private Path directory;

@@ -812,7 +812,8 @@ final class SimSite {
         v.instance(),
         v.passive(),
         v.traffic(),
-        List.of());
+        List.of(),
+        "");
   }
 
   private void receiveView(SimSite from, SiteEvent view) {

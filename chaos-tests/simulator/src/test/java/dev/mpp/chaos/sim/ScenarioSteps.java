@@ -89,6 +89,7 @@ final class ScenarioSteps implements AutoCloseable {
         nextServer().rejectsReplicas = step.startsWith("block");
       }
       case "set-filter", "clear-filter" -> nextServer().setFilterEnabled(step.startsWith("set"));
+      case "write-errant" -> nextServer().writeAfterRestart(1);
       case "pause-clients" -> findWriter().pauseClients(nextDurationNanos());
       case "refuse-rejoin" -> nextNode().rejoin.refuse(nextWord());
       case "reseed" -> nextServer().reseedFrom(findWriter());

@@ -1,8 +1,12 @@
 package dev.mpp.core.service.consistency;
 
+import static dev.mpp.core.model.MppCommand.mpp;
+
 import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.model.MppCommand;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.PromotionBlocker;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.WriteLoss;
@@ -51,7 +55,8 @@ public final class FirstActiveSelector {
    * @param toAdopt writable servers that stay writable
    * @param toMakeReadOnly other servers that must be made read-only first
    * @param promotable if no server is writable, the servers that have all data
-   * @param blockers why nothing can be done yet, most important first
+   * @param blockers why nothing can be done yet, most important first. A takeover that any site
+   *     could run names the placeholder for a site
    */
   public record Verdict(
       List<ServerObservation> toAdopt,
@@ -87,7 +92,7 @@ public final class FirstActiveSelector {
   private final LongSupplier settleTimeNanos;
 
   /** Tells an operator how to proceed without a server. */
-  private final String abandonServerRemedy;
+  private final Remedy abandonServerRemedy;
 
   private final Map<ServerAddress, ErrantTransactionDetector> errantDetectors = new HashMap<>();
 
@@ -100,7 +105,9 @@ public final class FirstActiveSelector {
    */
   public FirstActiveSelector(String service, boolean observed, LongSupplier settleTimeNanos) {
     this.abandonServerRemedy =
-        observed ? "remove it from mpp.yml" : "mpp takeover " + service + " --force";
+        observed
+            ? Remedy.of("remove it from mpp.yml")
+            : Remedy.of(MppCommand.takeover(service, MppCommand.SITE));
     this.canForceTakeover = !observed;
     this.settleTimeNanos = settleTimeNanos;
   }
@@ -240,7 +247,7 @@ public final class FirstActiveSelector {
                       blocker(
                           "no server has every transaction: %s lacks %s, which %s has"
                               .formatted(server, describeMissing(server, other), other),
-                          "let them replicate, or choose whose data to keep" + chooseDataHint())));
+                          Remedy.of("let them replicate").or(chooseData(server)))));
     }
     return Verdict.blocked(blockers);
   }
@@ -284,34 +291,37 @@ public final class FirstActiveSelector {
   }
 
   private PromotionBlocker unknownSourceBlocker(UnknownSource unknown) {
-    String alternative =
+    Remedy alternative =
         unknown.connected()
-            ? ("; to abandon that source, make it read-only, let %s catch up, stop"
-                    + " replication there, then %s")
-                .formatted(unknown.replica().address(), abandonServerRemedy)
-            : abandonHint("it");
+            ? abandonServerRemedy.withPrefix(
+                "to abandon that source, make it read-only, let %s catch up, stop replication there, then"
+                    .formatted(unknown.replica().address()))
+            : abandon("it");
     if (unknown
         .replica()
         .requireFacts()
         .integrity()
         .namedChannelSources()
         .containsKey(unknown.source())) {
-      alternative += "; if that named channel only imports data, stop it and do the same";
+      alternative =
+          alternative.then("if that named channel only imports data, stop it and do the same");
     }
     return blocker(
         ("%s replicates from %s, which is not in mpp.yml and may be writable or have"
                 + " more transactions")
             .formatted(unknown.replica(), unknown.source()),
-        "add the source to every mpp.yml; if it is listed under another name,"
-            + " replicate from that name"
-            + (canForceTakeover ? alternative : ""));
+        Remedy.of(
+                "add the source to every mpp.yml",
+                "if it is listed under another name, replicate from that name")
+            .then(canForceTakeover ? alternative.forSite(unknown.replica().site()) : Remedy.NONE));
   }
 
-  /** Returns a message suffix that tells the operator how to choose which server's data to keep. */
-  private String chooseDataHint() {
-    return canForceTakeover
-        ? ", at its site: " + abandonServerRemedy
-        : ": remove the other server from mpp.yml";
+  /** Returns the step that keeps the data of this server. */
+  private Remedy chooseData(ServerObservation kept) {
+    return (canForceTakeover
+            ? abandonServerRemedy.forSite(kept.site())
+            : Remedy.of("remove the other server from mpp.yml"))
+        .withPrefix("to continue with the data of " + kept.address() + ",");
   }
 
   private PromotionBlocker missingRowsBlocker(ServerObservation server) {
@@ -319,9 +329,8 @@ public final class FirstActiveSelector {
         ("%s may not have applied every replicated transaction unchanged (%s), and no other server"
                 + " has every transaction")
             .formatted(server, server.requireFacts().integrity().missingRowCauses()),
-        "let its former source catch up, or compare the tables and continue with"
-            + " this server's data"
-            + chooseDataHint());
+        Remedy.of("let its former source catch up, or compare the tables")
+            .then(chooseData(server)));
   }
 
   /**
@@ -470,14 +479,15 @@ public final class FirstActiveSelector {
       case WriteLoss.Known lacking -> {
         String firstStep =
             other.isReachable() && !other.requireFacts().isReadOnly()
-                ? ": " + readOnlyStatement(other) + " on the other server, then"
+                ? "run " + readOnlyStatement(other) + " on " + other.address()
                 : "";
         blockers.add(
             blocker(
                 "%s is writable but is missing transactions that %s has: %s"
                     .formatted(writer, other, lacking.missing().gtids()),
-                "inspect them with mpp server errant %s; to continue with the data of %s%s%s"
-                    .formatted(other.address(), writer.address(), firstStep, chooseDataHint())));
+                Remedy.of("inspect them:", mpp("server errant", other.address()))
+                    .then(firstStep)
+                    .then(chooseData(writer))));
       }
     }
   }
@@ -495,6 +505,10 @@ public final class FirstActiveSelector {
   }
 
   private static PromotionBlocker blocker(String description, String remedy) {
+    return blocker(description, Remedy.of(remedy));
+  }
+
+  private static PromotionBlocker blocker(String description, Remedy remedy) {
     return new PromotionBlocker(PromotionBlocker.Kind.FIRST_ACTIVE, description, remedy);
   }
 
@@ -526,34 +540,39 @@ public final class FirstActiveSelector {
             blocker(
                 "%s is unreachable, so MPP cannot tell whether %s is writable"
                     .formatted(site, addresses),
-                "start MPP at %s, or repair the link (mpp list site)%s"
-                    .formatted(site, abandonHint(addresses))));
+                Remedy.of(
+                        "start MPP at %s, or repair the link:".formatted(site),
+                        MppCommand.LIST_SITES)
+                    .then(abandon(addresses))));
       }
     }
   }
 
   private void checkObserved(ServerObservation server, List<PromotionBlocker> blockers) {
     PollFailure failure = server.pollFailure().orElse(null);
-    String startRemedy = "start that server" + abandonHint(server.address().toString());
+    Remedy startRemedy = Remedy.of("start that server").then(abandon(server.address()));
     if (failure == null && server.facts().isEmpty()) {
       blockers.add(
           blocker(
               server + " has not been polled yet",
-              "wait; if this persists, %s has a different mpp.yml: mpp config diff"
-                  .formatted(server.site())));
+              Remedy.of("wait")
+                  .then(
+                      "if this persists, %s has a different mpp.yml:".formatted(server.site()),
+                      mpp("config diff"))));
     } else if (failure != null && failure != PollFailure.REFUSED) {
-      String remedy =
+      Remedy remedy =
           failure == PollFailure.AUTHENTICATION
-              ? "run: mpp mysql prepare " + server.address()
-              : "fix the reported error (mpp mysql check)";
+              ? Remedy.of("run", mpp("mysql prepare", server.address()))
+              : Remedy.of(
+                  "fix the error that this check reports:", mpp("mysql check", server.address()));
       blockers.add(
           blocker(
               "%s may be writable, but MPP cannot check it: %s"
                   .formatted(server, failure.description()),
-              remedy
-                  + (failure.provesServerAlive()
-                      ? ", or stop that server"
-                      : abandonHint(server.address().toString()))));
+              remedy.then(
+                  failure.provesServerAlive()
+                      ? Remedy.of("or stop that server")
+                      : abandon(server.address()))));
     } else if (failure != null && server.facts().isEmpty()) {
       blockers.add(
           blocker(
@@ -567,17 +586,14 @@ public final class FirstActiveSelector {
     }
   }
 
-  /**
-   * Returns a message suffix that explains how to proceed if the named server or site is
-   * permanently lost.
-   */
-  private String abandonHint(String subject) {
-    return "; if " + subject + " is permanently lost: " + abandonServerRemedy;
+  /** Returns the step that proceeds without a permanently lost server or site. */
+  private Remedy abandon(Object subject) {
+    return abandonServerRemedy.withPrefix("if " + subject + " is permanently lost,");
   }
 
   private static PromotionBlocker noDeadManBlocker(ServerObservation server) {
     return blocker(
         server + " has no working dead-man switch (event mpp.dead_man, event_scheduler=ON)",
-        "run: mpp mysql prepare " + server.address());
+        Remedy.of("run", mpp("mysql prepare", server.address())));
   }
 }

@@ -1,6 +1,9 @@
 package dev.mpp.core.service.eligibility;
 
+import static dev.mpp.core.model.MppCommand.mpp;
+
 import dev.mpp.core.model.PromotionBlocker;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.SiteView.PoolView;
 import java.util.ArrayList;
@@ -10,32 +13,39 @@ import java.util.function.Supplier;
 
 /** Collects promotion blockers in the order in which they are found. Not thread-safe. */
 public final class BlockerCollector {
-  /** A blocker whose description is built only when it is read. */
-  record LazyBlocker(
-      PromotionBlocker.Kind kind,
-      Supplier<String> description,
-      String remedy,
-      Optional<ServerAddress> server) {}
+  /** A blocker that is built only when it is read. */
+  record LazyBlocker(PromotionBlocker.Kind kind, Supplier<PromotionBlocker> blocker) {}
 
   private final List<LazyBlocker> entries = new ArrayList<>();
 
+  void addLazy(PromotionBlocker.Kind kind, Supplier<String> description, Remedy remedy) {
+    entries.add(new LazyBlocker(kind, () -> new PromotionBlocker(kind, description.get(), remedy)));
+  }
+
   void addLazy(PromotionBlocker.Kind kind, Supplier<String> description, String remedy) {
-    entries.add(new LazyBlocker(kind, description, remedy, Optional.empty()));
+    addLazy(kind, description, Remedy.of(remedy));
   }
 
   void addIneligibleServer(ServerAddress server, Supplier<String> description, String remedy) {
+    var kind = PromotionBlocker.Kind.SERVER_INELIGIBLE;
     entries.add(
         new LazyBlocker(
-            PromotionBlocker.Kind.SERVER_INELIGIBLE, description, remedy, Optional.of(server)));
+            kind,
+            () ->
+                new PromotionBlocker(
+                    kind, description.get(), Remedy.of(remedy), Optional.of(server))));
   }
 
   public void add(PromotionBlocker blocker) {
-    entries.add(
-        new LazyBlocker(blocker.kind(), blocker::description, blocker.remedy(), blocker.server()));
+    entries.add(new LazyBlocker(blocker.kind(), () -> blocker));
+  }
+
+  public void add(PromotionBlocker.Kind kind, String description, Remedy remedy) {
+    addLazy(kind, () -> description, remedy);
   }
 
   public void add(PromotionBlocker.Kind kind, String description, String remedy) {
-    addLazy(kind, () -> description, remedy);
+    add(kind, description, Remedy.of(remedy));
   }
 
   /**
@@ -46,9 +56,7 @@ public final class BlockerCollector {
     List<PromotionBlocker> blockers = new ArrayList<>();
     for (LazyBlocker entry :
         entries.subList(0, Math.min(entries.size(), PoolView.MAX_BLOCKERS - 1))) {
-      blockers.add(
-          new PromotionBlocker(
-              entry.kind(), entry.description().get(), entry.remedy(), entry.server()));
+      blockers.add(entry.blocker().get());
     }
     int omitted = entries.size() - blockers.size();
     if (omitted > 0) {
@@ -56,7 +64,7 @@ public final class BlockerCollector {
           new PromotionBlocker(
               PromotionBlocker.Kind.OTHER,
               "and " + omitted + " more",
-              "mpp status lists all servers"));
+              Remedy.of("list all servers:", mpp("status"))));
     }
     return blockers;
   }

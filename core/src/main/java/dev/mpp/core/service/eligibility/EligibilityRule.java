@@ -1,5 +1,7 @@
 package dev.mpp.core.service.eligibility;
 
+import static dev.mpp.core.model.MppCommand.mpp;
+
 import dev.mpp.core.event.Eligibility;
 import dev.mpp.core.event.SiteMaintenanceRegistry;
 import dev.mpp.core.lease.LeaseClock;
@@ -7,8 +9,11 @@ import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.SiteMaintenance;
 import dev.mpp.core.model.BlockingFact;
 import dev.mpp.core.model.ConsistencyRisk;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.HealthCause;
+import dev.mpp.core.model.MppCommand;
 import dev.mpp.core.model.PromotionBlocker;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerState;
@@ -117,14 +122,16 @@ public final class EligibilityRule {
     BlockerCollector.LazyBlocker first = blockers.first().orElse(null);
     if (first != null) {
       if (first.kind() == PromotionBlocker.Kind.NO_CANDIDATE) {
-        return Eligibility.ineligible(
-            () ->
-                "no server is ready to take over: "
-                    + ServerBlockers.describeAll(topology, localPool));
+        return Eligibility.ineligible(() -> ServerBlockers.describeAll(topology, localPool));
       }
-      String todo =
-          first.kind() == PromotionBlocker.Kind.FIRST_ACTIVE ? ". Action: " + first.remedy() : "";
-      return Eligibility.ineligible(() -> first.description().get() + todo);
+      return Eligibility.ineligible(
+          () -> {
+            PromotionBlocker blocker = first.blocker().get();
+            return blocker.description()
+                + (first.kind() == PromotionBlocker.Kind.FIRST_ACTIVE
+                    ? ". Action: " + blocker.remedy()
+                    : "");
+          });
     }
     LocalServerState writer = candidates.findContinuingWriter().orElse(null);
     if (writer != null) {
@@ -151,7 +158,8 @@ public final class EligibilityRule {
       blockers.addLazy(
           PromotionBlocker.Kind.PAUSED,
           () -> "the service is paused by " + pause.requestedBy() + ": " + pause.reason(),
-          "mpp resume " + topology.name() + ", after checking with the operator who paused it");
+          Remedy.of(
+              "check with the operator who paused it, then run", mpp("resume", topology.name())));
     }
     if (promotionFailures.isBackingOff(nowNanos) && promotionFailures.wasGivenBack()) {
       blockers.addLazy(
@@ -198,7 +206,8 @@ public final class EligibilityRule {
       blockers.add(
           PromotionBlocker.Kind.PAUSED,
           "the service is paused, so only " + holder + " may become ACTIVE",
-          "bring " + holder + " back, or allow a failover with mpp resume " + topology.name());
+          Remedy.of(
+              "bring " + holder + " back, or allow a failover:", mpp("resume", topology.name())));
     }
     initialElection
         .firstActiveVerdict()
@@ -260,8 +269,7 @@ public final class EligibilityRule {
     return new PromotionBlocker(
         PromotionBlocker.Kind.HOLD_DOWN,
         server + " is in its hold-down, which only an outage or mpp recover ends early",
-        "wait, or skip the hold-down by running at %s: mpp recover %s"
-            .formatted(topology.localSite(), server),
+        FaultCode.RECOVERING.remedyFor(topology.localSite(), server),
         Optional.of(server));
   }
 
@@ -273,7 +281,11 @@ public final class EligibilityRule {
       FirstActiveSelector.Verdict verdict,
       @Nullable LocalServerState candidate,
       BlockerCollector blockers) {
-    verdict.blockers().forEach(blockers::add);
+    verdict
+        .blockers()
+        .forEach(
+            blocker ->
+                blockers.add(blocker.withRemedy(blocker.remedy().forSite(topology.localSite()))));
     if (!verdict.toAdopt().isEmpty()) {
       ServerObservation writer = verdict.toAdopt().getFirst();
       boolean configuredReadOnly =
@@ -288,8 +300,9 @@ public final class EligibilityRule {
           PromotionBlocker.Kind.FIRST_ACTIVE,
           () -> writer + " is writable and " + outcome,
           configuredReadOnly
-              ? "list it as primary or secondary at every site, then mpp reload"
-              : "wait");
+              ? Remedy.of(
+                  "list it as primary or secondary at every site, then run", mpp("reload --all"))
+              : Remedy.of("wait"));
     } else if (verdict.blockers().isEmpty()
         && candidate != null
         && !verdict.promotable().contains(candidate.address)) {
@@ -304,10 +317,11 @@ public final class EligibilityRule {
           PromotionBlocker.Kind.FIRST_ACTIVE,
           () -> candidate.address + " lacks transactions that another server has",
           configuredReadOnly
-              ? ("%s has them but is listed as read-only in mpp.yml: let the other servers"
-                      + " replicate from it, or list it as secondary at every site, then mpp reload")
-                  .formatted(completeServers.getFirst().address())
-              : "wait: MPP will promote a server that has all transactions");
+              ? Remedy.of(
+                  "%s has them but is listed as read-only in mpp.yml: let the other servers replicate from it, or list it as secondary at every site, then run"
+                      .formatted(completeServers.getFirst().address()),
+                  mpp("reload --all"))
+              : Remedy.of("wait: MPP will promote a server that has all transactions"));
     }
   }
 
@@ -320,10 +334,12 @@ public final class EligibilityRule {
           PromotionBlocker.Kind.NOT_FENCED,
           () -> address + " is not fenced yet",
           lease.isCaughtUp()
-              ? "MPP fences it immediately; if this persists, find out what sets read_only=0"
-                  + " on that server"
-              : "MPP leaves the server unchanged until it has contacted the other sites: mpp"
-                  + " list site");
+              ? Remedy.of(
+                  "MPP fences it immediately",
+                  "if this persists, find out what sets read_only=0 on that server")
+              : Remedy.of(
+                  "MPP leaves the server unchanged until it has contacted the other sites:",
+                  MppCommand.LIST_SITES));
     }
     BlockingFact.findIn(facts).forEach(fact -> blockers.add(fact.toBlocker(address)));
     // Checked after the login, because the dead-man switch cannot be observed without a session.
@@ -337,7 +353,7 @@ public final class EligibilityRule {
       blockers.addLazy(
           PromotionBlocker.Kind.NO_DEAD_MAN,
           () -> address + " has " + DeadManEvidence.NO_DEAD_MAN,
-          "run: mpp mysql prepare " + address + ", and set event_scheduler=ON there");
+          Remedy.of("set event_scheduler=ON there, and run", mpp("mysql prepare", address)));
     }
     if (!candidate.unwritableReason().isEmpty() && !isLastResort(nowNanos)) {
       blockers.addIneligibleServer(
@@ -385,7 +401,7 @@ public final class EligibilityRule {
           pairPeer.mayHaveServedAlone()
               ? "MPP at the other site"
               : "the server of the former ACTIVE site";
-      String remedy = "bring " + missingComponent + " back" + forcedTakeoverHint();
+      Remedy remedy = orForceTakeover(Remedy.of("bring " + missingComponent + " back"));
       lossPolicy
           .findRpoViolation(candidate, nowNanos)
           .ifPresent(reason -> blockers.add(PromotionBlocker.Kind.RPO_BOUND, reason, remedy));
@@ -415,9 +431,10 @@ public final class EligibilityRule {
         blockers.addLazy(
             PromotionBlocker.Kind.NOT_IN_SYNC,
             () -> candidate.address + " " + DataLossPolicy.describeMissingWrites(loss),
-            "bring back %s, which accepted the last writes, or its semi-sync replica"
-                    .formatted(entry.writer().map(Object::toString).orElse("the server"))
-                + forcedTakeoverHint());
+            orForceTakeover(
+                Remedy.of(
+                    "bring back %s, which accepted the last writes, or its semi-sync replica"
+                        .formatted(entry.writer().map(Object::toString).orElse("the server")))));
       }
     }
     boolean replicating = candidate != null && candidate.polls.requireFacts().isReplicating();
@@ -428,7 +445,7 @@ public final class EligibilityRule {
         && !lease.isClaimable(nowNanos)) {
       blockers.addLazy(
           PromotionBlocker.Kind.NOT_SEMI_SYNC_REPLICA,
-          () -> "it replicates asynchronously; the in-sync set is " + entry.inSyncSites(),
+          () -> "it replicates asynchronously, because another site has the semi-sync replica",
           "none needed: it becomes the semi-sync replica if the other standby is not"
               + " eligible for failover, or during mpp switchover");
     } else if (!inSync) {
@@ -446,23 +463,24 @@ public final class EligibilityRule {
       blockers.addLazy(
           PromotionBlocker.Kind.NOT_IN_SYNC,
           () ->
-              "acknowledged commits of epoch %d may be missing here; only %s has them all%s"
-                  .formatted(entry.epoch(), entry.inSyncSites(), reason),
+              "it is not in sync, and may lack acknowledged commits of %s%s"
+                  .formatted(entry.describeInSyncSites(), reason),
           semiSyncDisabled
-              ? "mpp mysql prepare " + address + " (no restart required)"
-              : "if an in-sync site is ACTIVE, let this site catch up (mpp status); if it is"
-                  + " down, restart or repair its server"
-                  + forcedTakeoverHint());
+              ? Remedy.of("enable semi-sync (no restart required):", mpp("mysql prepare", address))
+              : orForceTakeover(
+                  Remedy.of(
+                      "if an in-sync site is ACTIVE, let this site catch up",
+                      "if it is down, restart or repair its server")));
     } else if (candidate != null && !writeEvidence.isRelayLogIntact(candidate)) {
       blockers.addLazy(
           PromotionBlocker.Kind.RELAY_LOG_AT_RISK,
           () ->
               "the server or its replication was restarted or stopped since this site was"
                   + " in sync: acknowledged commits that were only in the relay log may be missing",
-          "bring back the former ACTIVE server, which has those commits. Until then,"
-              + " do not start, stop or reset replication here: that deletes the relay log,"
-              + " which may hold the only other copy"
-              + forcedTakeoverHint());
+          orForceTakeover(
+              Remedy.of(
+                  "bring back the former ACTIVE server, which has those commits",
+                  "until then, do not start, stop or reset replication here: that deletes the relay log, which may hold the only other copy")));
     }
   }
 
@@ -479,36 +497,37 @@ public final class EligibilityRule {
                     remedyFor(risk, candidate.address, nowNanos)));
   }
 
-  private String remedyFor(ConsistencyRisk risk, ServerAddress candidate, long nowNanos) {
+  private Remedy remedyFor(ConsistencyRisk risk, ServerAddress candidate, long nowNanos) {
     LeaseEntry entry = lease.entry();
     SiteId writerSite = entry.lastWriterSite().orElse(topology.localSite());
     if (risk == ConsistencyRisk.GTID_REUSE
         && !writerSite.equals(topology.localSite())
         && (!entry.serving() || lease.isClaimable(nowNanos))) {
-      return ("to keep the writes that only %1$s has, repair its binary log, restart that server,"
-              + " and make sure that MPP runs at %2$s; once %2$s is ACTIVE, run at %3$s: mpp rejoin"
-              + " %4$s --reseed --admin root; or, to give those writes up, run at %3$s: mpp"
-              + " takeover %5$s --force")
-          .formatted(
-              entry.writer().map(Object::toString).orElse("the former ACTIVE server"),
-              writerSite,
-              topology.localSite(),
-              candidate,
-              topology.name());
+      return Remedy.of(
+              "to keep the writes that only %s has, repair its binary log, restart that server, and make sure that MPP runs at %s"
+                  .formatted(
+                      entry.writer().map(Object::toString).orElse("the former ACTIVE server"),
+                      writerSite))
+          .then("once " + writerSite + " is ACTIVE, run", MppCommand.reseed())
+          .then(
+              "or, to give those writes up, run",
+              MppCommand.takeover(topology.name(), topology.localSite()))
+          .forServer(topology.localSite(), candidate);
     }
-    String remedyFormat =
-        "if another server is ACTIVE: %s; otherwise bring back the former ACTIVE server";
-    return (risk == ConsistencyRisk.OLDER_COPY
-            ? risk.remedy()
-            : remedyFormat.formatted(risk.remedy()))
-        + forcedTakeoverHint();
+    Remedy repair = risk.remedy().forServer(topology.localSite(), candidate);
+    return orForceTakeover(
+        risk == ConsistencyRisk.OLDER_COPY
+            ? repair
+            : repair
+                .withPrefix("if another server is ACTIVE,")
+                .then("otherwise bring back the former ACTIVE server"));
   }
 
-  /** Returns the last-resort remedy: a forced takeover, run at this site. */
-  private String forcedTakeoverHint() {
-    return ("; if it is permanently lost, accept the data loss by running at %s: mpp"
-            + " takeover %s --force")
-        .formatted(topology.localSite(), topology.name());
+  /** Appends the last resort: a forced takeover at this site. */
+  private Remedy orForceTakeover(Remedy remedy) {
+    return remedy.then(
+        "if it is permanently lost, accept the data loss:",
+        MppCommand.takeover(topology.name(), topology.localSite()));
   }
 
   /**

@@ -1,7 +1,12 @@
 package dev.mpp.core.service.eligibility;
 
+import static dev.mpp.core.text.ConnectFailureMessage.withoutHost;
+
+import dev.mpp.core.diagnosis.Fault;
 import dev.mpp.core.diagnosis.ServerDiagnosis;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.PromotionBlocker;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServerType;
@@ -12,6 +17,7 @@ import dev.mpp.core.service.state.LocalPoolState;
 import dev.mpp.core.service.state.ServiceTopology;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.stream.Collectors;
 
 /**
@@ -51,8 +57,7 @@ public final class ServerBlockers {
    */
   private static PromotionBlocker blockerFor(
       SiteId site, PoolState.Server poolServer, LocalServerState localState, boolean onlyPinned) {
-    String stateText =
-        poolServer.address() + " is " + poolServer.state() + ", " + poolServer.status();
+
     String messageSuffix = poolServer.message().isEmpty() ? "" : ": " + poolServer.message();
     if (localState.fence.isPending()) {
       String lastFailure = localState.fence.lastFailure();
@@ -69,13 +74,18 @@ public final class ServerBlockers {
       return blocker(
           poolServer.address(),
           "an override keeps " + poolServer.address() + " in " + poolServer.state() + messageSuffix,
-          "mpp server unset " + poolServer.address());
+          FaultCode.SERVER_OVERRIDE.remedyFor(site, poolServer.address()));
     }
     if (poolServer.state().isFailed()) {
-      return blocker(
-          poolServer.address(),
-          stateText + messageSuffix,
-          ServerDiagnosis.findRemedy(site, localState.toView(poolServer, 0, Optional.empty())));
+      Fault fault =
+          ServerDiagnosis.findFault(
+                  site,
+                  localState.toView(poolServer, 0, Optional.empty()),
+                  poolServer.address().toString())
+              .orElse(null);
+      return fault == null
+          ? blocker(poolServer.address(), poolServer.address() + " has failed" + messageSuffix, "")
+          : blocker(poolServer.address(), fault.describe(OptionalLong.empty()), fault.remedy());
     }
     if (poolServer.isGivenUpAsUnreachable()) {
       return blocker(
@@ -83,22 +93,12 @@ public final class ServerBlockers {
           poolServer.address() + " has not responded since this node started" + messageSuffix,
           "start the server or restore connectivity; MPP uses it as soon as it responds");
     }
-    return blockerForUnfailed(
-        "at " + site + ": ", poolServer, localState, onlyPinned, stateText, messageSuffix);
+    return blockerForUnfailed(site, poolServer, localState, onlyPinned);
   }
 
-  /**
-   * Returns the blocker of a server that has not failed.
-   *
-   * @param sitePrefix names the site at which commands for the server must run
-   */
+  /** Returns the blocker of a server that has not failed. */
   private static PromotionBlocker blockerForUnfailed(
-      String sitePrefix,
-      PoolState.Server poolServer,
-      LocalServerState localState,
-      boolean onlyPinned,
-      String stateText,
-      String messageSuffix) {
+      SiteId site, PoolState.Server poolServer, LocalServerState localState, boolean onlyPinned) {
     if (poolServer.pending() != PoolState.Pending.NONE) {
       String action = poolServer.pending() == PoolState.Pending.FENCING ? "fenced" : "promoted";
       return blocker(
@@ -119,13 +119,13 @@ public final class ServerBlockers {
               + poolServer.address()
               + " from being promoted: "
               + poolServer.override(),
-          sitePrefix + "mpp server unset " + poolServer.address());
+          FaultCode.SERVER_OVERRIDE.remedyFor(site, poolServer.address()));
     }
     if (onlyPinned && !poolServer.override().pinsActive()) {
       return blocker(
           poolServer.address(),
           "the role is pinned to a server other than " + poolServer.address(),
-          sitePrefix + "run mpp server unset for the pinned server");
+          "remove the override of the pinned server");
     }
     if (localState.replicationChanges.hasPendingCommand()) {
       return blocker(
@@ -133,23 +133,22 @@ public final class ServerBlockers {
           "replication is starting on " + poolServer.address(),
           "wait for the operation to finish");
     }
-    String pollText =
-        poolServer.state() != ServerState.STANDBY
-            ? ""
-            : poolServer.isLastPollHealthy() || poolServer.lastPoll() == PoolState.LastPoll.NONE
-                ? ", and has to be polled first"
-                : ", but its last poll failed";
+    boolean pollFailed =
+        !poolServer.isLastPollHealthy() && poolServer.lastPoll() != PoolState.LastPoll.NONE;
     return blocker(
         poolServer.address(),
-        stateText + pollText + messageSuffix,
-        "wait for the next polls; "
-            + sitePrefix
-            + "mpp recover "
-            + poolServer.address()
-            + " re-runs its health checks");
+        pollFailed
+            ? "the last poll of %s failed: %s"
+                .formatted(poolServer.address(), withoutHost(poolServer.message()))
+            : "MPP is still checking " + poolServer.address(),
+        "wait for the next polls");
   }
 
   private static PromotionBlocker blocker(ServerAddress server, String description, String remedy) {
+    return blocker(server, description, Remedy.of(remedy));
+  }
+
+  private static PromotionBlocker blocker(ServerAddress server, String description, Remedy remedy) {
     return new PromotionBlocker(
         PromotionBlocker.Kind.SERVER_INELIGIBLE, description, remedy, Optional.of(server));
   }

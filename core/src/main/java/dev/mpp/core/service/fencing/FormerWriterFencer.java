@@ -10,6 +10,7 @@ import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.LossEvidence;
 import dev.mpp.core.model.NetworkAlert;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.SiteId;
@@ -287,7 +288,10 @@ public final class FormerWriterFencer {
   public List<NetworkAlert> alerts() {
     return Stream.concat(
             splitBrainWriters.stream()
-                .map(writer -> SplitBrainTracker.alertFor(writer, "after the forced takeover")),
+                .map(
+                    writer ->
+                        SplitBrainTracker.alertFor(
+                            topology.localSite(), writer, "after the forced takeover")),
             writableAlerts())
         .toList();
   }
@@ -299,16 +303,15 @@ public final class FormerWriterFencer {
             target ->
                 new NetworkAlert(
                     NetworkAlert.Kind.FORMER_WRITER_WRITABLE,
-                    "%s at %s; MPP keeps trying to fence it%s"
-                        .formatted(
-                            target.address,
-                            target.site,
-                            target.command.lastOutcome().isEmpty()
-                                ? ""
-                                : ": " + target.command.lastOutcome()),
-                    ("start MPP at %s, or kill the server at %s with SIGKILL; a normal shutdown"
-                            + " could acknowledge its unreplicated commits")
-                        .formatted(target.site, target.address)));
+                    target.address + " at " + target.site,
+                    Remedy.of(
+                        "start MPP at %s, or kill the server at %s with SIGKILL"
+                            .formatted(target.site, target.address),
+                        "a normal shutdown could acknowledge its unreplicated commits"),
+                    "MPP keeps trying to fence it"
+                        + (target.command.lastOutcome().isEmpty()
+                            ? ""
+                            : ": " + target.command.lastOutcome())));
   }
 
   // Commands and results

@@ -37,8 +37,7 @@ public record ReplicaHealthEvaluator(long lagLimitSeconds, boolean managed, bool
   private static final int MAX_HOPEFUL_ATTEMPTS = 3;
 
   private static final String ERRANT_FLUSH_WARNING =
-      "needs mpp rejoin: it has an errant GTID from a FLUSH statement, so no"
-          + " server could replicate from it once that binary log is purged";
+      "it has an errant GTID from a FLUSH statement, so no server could replicate from it once that binary log is purged; unless automatic rejoin removes the GTID, run mpp rejoin for this server";
 
   /** Finds the table in the description of a duplicate or missing row, for display only. */
   private static final Pattern ROW_CONFLICT =

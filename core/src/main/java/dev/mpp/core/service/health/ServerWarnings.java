@@ -77,10 +77,7 @@ public record ServerWarnings(boolean failOnCommitStall, boolean rpoZero) {
     Map<ConsistencyRisk, String> risks = facts.integrity().risks();
     return healthyWithWarning(
         !risks.isEmpty()
-            ? "it "
-                + ConsistencyRisk.describe(risks)
-                + "; "
-                + risks.keySet().iterator().next().remedy()
+            ? "it " + ConsistencyRisk.describe(risks)
             : probe.outcome() == CommitProbe.Outcome.UNKNOWN ? probe.detail() : "",
         facts);
   }
@@ -134,7 +131,7 @@ public record ServerWarnings(boolean failOnCommitStall, boolean rpoZero) {
         + (count == 1 ? " unexpected replica sends" : " unexpected replicas send")
         + " semi-sync ACKs, so the standby may be missing acknowledged commits. Find"
         + " the host with SHOW PROCESSLIST (Binlog Dump). If MPP manages it, run mpp"
-        + " mysql prepare; otherwise disable semi-sync in its my.cnf and run there:"
+        + " mysql prepare for that server; otherwise disable semi-sync in its my.cnf and run there:"
         + " SET GLOBAL rpl_semi_sync_"
         + (mariaDb
             ? "slave_enabled=0; STOP SLAVE IO_THREAD; START SLAVE IO_THREAD"

@@ -1,8 +1,11 @@
 package dev.mpp.core.service.lifecycle;
 
+import static dev.mpp.core.model.MppCommand.mpp;
+
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.model.OperatorResult;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerState;
@@ -115,8 +118,9 @@ public final class PoolReloadValidator {
                     OperatorResult.refused(
                         "%s has acknowledged writes that another server of %s may lack (rpo: zero)"
                             .formatted(server, localSite),
-                        "while another server is ACTIVE, run mpp server remove %s; to accept losing those writes, set rpo: availability first"
-                            .formatted(server)))
+                        Remedy.of(
+                                "while another server is ACTIVE, run", mpp("server remove", server))
+                            .then("to accept losing those writes, set rpo: availability first")))
             .toList()
         : List.of();
   }
@@ -239,7 +243,7 @@ public final class PoolReloadValidator {
             server.address
                 + " is still replicating and would send semi-sync ACKs for commits that no"
                 + " standby in the pool has (rpo: zero)",
-            "run mpp server remove " + server.address)
+            Remedy.of("run", mpp("server remove", server.address)))
         : null;
   }
 

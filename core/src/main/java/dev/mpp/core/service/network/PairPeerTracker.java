@@ -5,6 +5,7 @@ import dev.mpp.core.event.StepContext;
 import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.NetworkAlert;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.pair.PairSnapshot;
 import dev.mpp.core.service.state.LocalPoolState;
 import dev.mpp.core.service.state.ServiceContext;
@@ -142,7 +143,10 @@ public final class PairPeerTracker {
                 new NetworkAlert(
                     NetworkAlert.Kind.INDEPENDENT_PATH_DOWN,
                     "it would not take over automatically if " + peer + " were lost",
-                    "repair the independent-paths of " + peer + ", or correct them in mpp.yml"));
+                    Remedy.of(
+                        "repair the independent-paths of "
+                            + peer
+                            + ", or correct them in mpp.yml")));
   }
 
   /** The status of the pair; empty outside pair mode. */

@@ -1,14 +1,20 @@
 package dev.mpp.core.service.network;
 
+import static dev.mpp.core.model.MppCommand.mpp;
+
 import dev.mpp.core.event.SiteConditions;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.LeaseStoreLimits;
 import dev.mpp.core.lease.ManagementState;
 import dev.mpp.core.model.AddressObservation.State;
+import dev.mpp.core.model.FaultCode;
+import dev.mpp.core.model.MppCommand;
 import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.NetworkAlert.Kind;
 import dev.mpp.core.model.OperatorResult;
+import dev.mpp.core.model.Problem;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.reachability.AddressHealth;
 import dev.mpp.core.settings.SiteSettings;
@@ -155,11 +161,11 @@ public final class ServiceAddressMonitor {
     if (!health.isProbed() || health.isWorking()) {
       return Optional.empty();
     }
-    if (health.suspension().orElse(null) instanceof AddressHealth.Suspension suspension) {
+    if (health.suspension().orElse(null) instanceof Problem suspension) {
       return Optional.of(
           new NetworkAlert(
               Kind.ADDRESS_NOT_CHECKED,
-              "the probes are suspended because " + suspension.reason(),
+              "the probes are suspended because " + suspension.describe(),
               suspension.remedy()));
     }
     String hosts = String.join(", ", health.hosts());
@@ -168,40 +174,41 @@ public final class ServiceAddressMonitor {
             ? new NetworkAlert(
                 Kind.ADDRESS_NOT_CHECKED,
                 "no node has reached " + hosts,
-                "let the nodes connect to its write and read ports, or set address-probe in mpp.yml")
+                Remedy.of(
+                    "let the nodes connect to its write and read ports, or set address-probe in mpp.yml"))
             : new NetworkAlert(
                 Kind.ADDRESS_NOT_CHECKED,
                 "waiting for " + hosts + " to answer",
-                "if this persists, check the site's servers with mpp status"));
+                Remedy.of("if this persists, check the site's servers:", mpp("status"))));
   }
 
   private NetworkAlert failureAlert(
       String errors, SiteSettings.Service service, String whyStillActive) {
-    String recover = "at %s: mpp recover --pool %s".formatted(localSite, service.pool().name());
+    MppCommand recover = mpp("recover --pool", service.pool().name()).onHostOf(localSite);
     if (!health.isWorking()) {
       return new NetworkAlert(
           Kind.ADDRESS_FAILING,
-          errors
-              + (whyStillActive.isEmpty()
-                  ? ""
-                  : "; the site stays ACTIVE because " + whyStillActive),
-          repairRemedy() + (health.evidence().isEmpty() ? ", and then run " + recover : ""));
+          errors,
+          health.evidence().isEmpty() ? repairRemedy().then("then run", recover) : repairRemedy(),
+          whyStillActive.isEmpty() ? "" : "the site stays ACTIVE because " + whyStillActive);
     }
     if (canRecoverAutomatically(service)) {
       return new NetworkAlert(
-          Kind.ADDRESS_HOLD_DOWN, "it must answer for the whole hold-down", "wait, or " + recover);
+          Kind.ADDRESS_HOLD_DOWN,
+          "it must answer for the whole hold-down",
+          Remedy.waitOrSkip(recover));
     }
     return onlyWritePortFailed
         ? new NetworkAlert(
             Kind.ADDRESS_HOLD_DOWN,
             "its write port failed, and cannot be probed at a standby site",
-            "repair the write port, and then run " + recover)
+            Remedy.of("repair the write port, and then run", recover))
         : new NetworkAlert(
-            Kind.ADDRESS_HOLD_DOWN, "it answers again, but recovery is manual", recover);
+            Kind.ADDRESS_HOLD_DOWN, "it answers again, but recovery is manual", Remedy.of(recover));
   }
 
-  private String repairRemedy() {
-    return "repair the load balancer of " + localSite + ", or the network path to it";
+  private Remedy repairRemedy() {
+    return FaultCode.ADDRESS_FAILING.remedyFor(localSite);
   }
 
   private AddressHealth healthAt(SiteId site, long nowNanos) {

@@ -1,10 +1,15 @@
 package dev.mpp.core.service.network;
 
+import static dev.mpp.core.model.MppCommand.mpp;
+
 import dev.mpp.core.event.SiteConditions;
 import dev.mpp.core.lease.LeaseClock;
+import dev.mpp.core.model.FaultCode;
+import dev.mpp.core.model.MppCommand;
 import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.NetworkAlert.Kind;
 import dev.mpp.core.model.OperatorResult;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.reachability.ReachAssessment;
 import dev.mpp.core.reachability.ReachAssessment.Level;
@@ -26,8 +31,6 @@ import java.util.Optional;
  * is better than none.
  */
 public final class SiteIsolation {
-  private static final String REMEDY =
-      "repair the uplink of %s, or the checkpoint targets (mpp list checkpoint --at %1$s)";
 
   private final SiteId localSite;
   private final LeaseClock lease;
@@ -119,7 +122,7 @@ public final class SiteIsolation {
       return Optional.of(
           OperatorResult.refused(
               "pool " + pool + " cannot return to service: " + reach.summary(),
-              REMEDY.formatted(localSite)));
+              FaultCode.SITE_ISOLATED.remedyFor(localSite)));
     }
     if (!dryRun) {
       outOfService = false;
@@ -145,27 +148,26 @@ public final class SiteIsolation {
     if (!hasReachProblem()) {
       return Optional.empty();
     }
-    String repair = REMEDY.formatted(localSite);
+    Remedy repair = FaultCode.SITE_ISOLATED.remedyFor(localSite);
     if (isIsolated()) {
       String staysActiveNote =
-          whyStillActive.isEmpty() ? "" : "; it stays ACTIVE because " + whyStillActive;
-      return Optional.of(
-          new NetworkAlert(Kind.ISOLATED, reach.summary() + staysActiveNote, repair));
+          whyStillActive.isEmpty() ? "" : "it stays ACTIVE because " + whyStillActive;
+      return Optional.of(new NetworkAlert(Kind.ISOLATED, reach.summary(), repair, staysActiveNote));
     }
     if (reach.level() == Level.FAILING) {
       Kind kind = outOfService ? Kind.ISOLATION_HOLD_DOWN : Kind.CHECKPOINTS_FAILING;
       return Optional.of(new NetworkAlert(kind, reach.summary(), repair));
     }
-    String recover = "at %s: mpp recover --pool %s".formatted(localSite, service.pool().name());
+    MppCommand recover = mpp("recover --pool", service.pool().name()).onHostOf(localSite);
     return Optional.of(
         service.pool().autoRecovery()
             ? new NetworkAlert(
                 Kind.ISOLATION_HOLD_DOWN,
                 "its checkpoints must succeed for the whole hold-down",
-                "wait, or " + recover)
+                Remedy.waitOrSkip(recover))
             : new NetworkAlert(
                 Kind.ISOLATION_HOLD_DOWN,
                 "its checkpoints succeed again, but recovery is manual",
-                recover));
+                Remedy.of(recover)));
   }
 }

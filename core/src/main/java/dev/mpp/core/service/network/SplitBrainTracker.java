@@ -2,9 +2,11 @@ package dev.mpp.core.service.network;
 
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.lease.LeaseClock;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerState;
+import dev.mpp.core.model.SiteId;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.service.server.PersistentServerStates;
 import java.util.Optional;
@@ -63,23 +65,22 @@ public final class SplitBrainTracker {
   }
 
   /** Returns the alert for the first server that is not reconciled yet. */
-  public Optional<NetworkAlert> alert(PoolState pool) {
+  public Optional<NetworkAlert> alert(SiteId site, PoolState pool) {
     for (PoolState.Server server : pool.servers()) {
       Optional<String> period = persistentStates.get(server.address()).splitBrain();
       if (period.isPresent()) {
-        return Optional.of(alertFor(server.address(), period.get()));
+        return Optional.of(alertFor(site, server.address(), period.get()));
       }
     }
     return Optional.empty();
   }
 
   /** Returns the alert for a server that was writable beside its successor during the period. */
-  public static NetworkAlert alertFor(ServerAddress server, String period) {
+  public static NetworkAlert alertFor(SiteId site, ServerAddress server, String period) {
     return new NetworkAlert(
         NetworkAlert.Kind.SPLIT_BRAIN,
-        "both sites held the ACTIVE role %s; commits that %s acknowledged may be missing on the ACTIVE server"
-            .formatted(period, server),
-        "list them with mpp server errant %1$s --admin root, re-apply what you need, then run mpp rejoin %1$s --discard-errant --out discarded.sql --admin root"
-            .formatted(server));
+        "both sites held the ACTIVE role " + period,
+        FaultCode.SPLIT_BRAIN.remedyFor(site, server),
+        "commits that %s acknowledged may be missing on the ACTIVE server".formatted(server));
   }
 }

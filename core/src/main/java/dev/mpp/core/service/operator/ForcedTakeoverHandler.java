@@ -1,5 +1,7 @@
 package dev.mpp.core.service.operator;
 
+import static dev.mpp.core.model.MppCommand.mpp;
+
 import dev.mpp.core.event.Eligibility;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
@@ -7,8 +9,11 @@ import dev.mpp.core.event.StepContext;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.ManagementState;
+import dev.mpp.core.model.FaultCode;
+import dev.mpp.core.model.MppCommand;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.RelayLogId;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.WriteLoss;
 import dev.mpp.core.service.consistency.AcknowledgedWriteEvidence;
@@ -257,9 +262,11 @@ public final class ForcedTakeoverHandler {
       return OperatorResult.refused(
           "%s cannot become ACTIVE: %s".formatted(topology.localSite(), eligibility.reason()),
           anyFailed
-              ? "to continue with the data of a failed server, run mpp recover for it, then"
-                  + " repeat this command"
-              : "run mpp ready --blockers for the next steps");
+              ? Remedy.of(
+                  "to continue with the data of a failed server, run mpp recover for it, then repeat this command")
+              : Remedy.of(
+                  "for the next steps, run",
+                  MppCommand.blockers(topology.name(), topology.localSite())));
     }
     LocalServerState candidate = candidates.bestCandidate();
     String risk =
@@ -355,13 +362,14 @@ public final class ForcedTakeoverHandler {
       if (ownership.isPaused()) {
         return OperatorResult.refused(
             holder + " holds the lease and keeps it while the service is paused",
-            "mpp resume " + topology.name());
+            FaultCode.SERVICE_PAUSED.remedyFor(topology.name()));
       }
       return OperatorResult.refused(
           holder + " holds the lease",
           holder.equals(localSite) || isUnreachable(holder, step)
-              ? "retry in a few seconds, when its lease has expired (mpp watch)"
-              : "to move the role: mpp switchover " + topology.name() + " --to " + localSite);
+              ? Remedy.of("retry in a few seconds, when its lease has expired")
+              : Remedy.of(
+                  "to move the role:", mpp("switchover", topology.name(), "--to", localSite)));
     }
     if (!ownership.hasEverHadActive()) {
       return null;
@@ -391,15 +399,14 @@ public final class ForcedTakeoverHandler {
       return OperatorResult.refused(
           completeServer
               + " is reachable and has every acknowledged commit, so no data needs to be lost",
-          ("mpp ready --blockers %s %s; if the problem cannot be fixed, stop that server and"
-                  + " repeat this command")
-              .formatted(topology.name(), completeServer.site()));
+          Remedy.of(MppCommand.blockers(topology.name(), completeServer.site()))
+              .then("if the problem cannot be fixed, stop that server and repeat this command"));
     }
     return topology.service().rpoZero() || topology.service().rpoBound().isPresent()
         ? null
         : OperatorResult.refused(
             "with rpo: availability, data loss never blocks a failover: there is nothing to force",
-            "to see what blocks this site: mpp ready --blockers " + topology.name());
+            Remedy.of("to see what blocks this site:", MppCommand.blockers(topology.name())));
   }
 
   /**

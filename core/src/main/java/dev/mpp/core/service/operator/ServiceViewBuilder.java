@@ -1,5 +1,7 @@
 package dev.mpp.core.service.operator;
 
+import static dev.mpp.core.model.MppCommand.mpp;
+
 import dev.mpp.core.diagnosis.ServerDiagnosis;
 import dev.mpp.core.event.Eligibility;
 import dev.mpp.core.event.OverrideRegistry;
@@ -10,8 +12,10 @@ import dev.mpp.core.lease.ManagementState;
 import dev.mpp.core.lease.RestartGrace;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.HealthLevel;
+import dev.mpp.core.model.MppCommand;
 import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.PromotionBlocker;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.OverrideView;
@@ -55,9 +59,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ServiceViewBuilder {
 
-  private static final String CONFIRM_DOWN_REMEDY =
-      "make sure that %1$s is shut down, then run at %2$s: mpp server set %1$s"
-          + " --state FAILED_OFFLINE --reason off";
+  private static final Remedy CONFIRM_DOWN_REMEDY =
+      Remedy.of(
+          "make sure that HOST:PORT is shut down, then run",
+          MppCommand.forServer("server set HOST:PORT --state FAILED_OFFLINE --reason off"));
 
   private final FailoverPhaseReporter phaseReporter;
   private final ServiceTopology topology;
@@ -274,7 +279,7 @@ public final class ServiceViewBuilder {
 
   private List<NetworkAlert> alerts() {
     List<NetworkAlert> alerts = new ArrayList<>();
-    splitBrain.alert(localPool.pool()).ifPresent(alerts::add);
+    splitBrain.alert(topology.localSite(), localPool.pool()).ifPresent(alerts::add);
     alerts.addAll(isolation.alerts(topology.service(), switchoverController.whyStillActive()));
     pairPeer.independentPathAlert().ifPresent(alerts::add);
     alerts.addAll(formerWriterFencer.alerts());
@@ -306,7 +311,7 @@ public final class ServiceViewBuilder {
               && topology.service().pools().size() == 1
               && !lease.entry().relayLog().isKnown();
       String description = "no other server is known to have every acknowledged commit";
-      String remedy = "if this persists, run mpp mysql check";
+      Remedy remedy = Remedy.ifPersistent(mpp("mysql check"));
       return noInSyncReplica
           ? List.of(new PromotionBlocker(PromotionBlocker.Kind.NOT_IN_SYNC, description, remedy))
           : List.of();
@@ -319,17 +324,18 @@ public final class ServiceViewBuilder {
       blockers.add(
           PromotionBlocker.Kind.HOLD_DOWN,
           localPool.poolHealth().reason(),
-          "wait, or skip the hold-down by running at %s: mpp recover --pool %s"
-              .formatted(topology.localSite(), topology.service().pool().name()));
+          Remedy.waitOrSkip(
+              mpp("recover --pool", topology.service().pool().name())
+                  .onHostOf(topology.localSite())));
     }
     addActivityBlocker(decision, nowNanos, blockers);
     if (!lease.holdsLease(nowNanos)) {
       addLeaseBlockers(decision, nowNanos, blockers);
       SiteId localSite = topology.localSite();
-      String remedy =
-          "mpp site return "
-              + localSite
-              + ", after checking with the operator who took the site out of service";
+      Remedy remedy =
+          Remedy.of(
+              "check with the operator who took the site out of service, then run",
+              mpp("site return", localSite));
       ownership
           .blockingMaintenance()
           .ifPresent(
@@ -361,7 +367,8 @@ public final class ServiceViewBuilder {
           blockers.add(
               PromotionBlocker.Kind.SWITCHOVER_IN_PROGRESS,
               activity,
-              waitRemedy + "; to cancel it, see mpp switchover --help");
+              Remedy.of(waitRemedy)
+                  .then("to cancel it, run", mpp("switchover", topology.name(), "--cancel")));
       case ServiceRole.Promoting _, ServiceRole.Choosing _ ->
           blockers.add(PromotionBlocker.Kind.PROMOTING, activity, waitRemedy);
       case ServiceRole.SteppingDown _ ->
@@ -376,7 +383,7 @@ public final class ServiceViewBuilder {
                       blockers.add(
                           PromotionBlocker.Kind.FENCE_FAILED,
                           activity,
-                          CONFIRM_DOWN_REMEDY.formatted(server.address, topology.localSite())),
+                          CONFIRM_DOWN_REMEDY.forServer(topology.localSite(), server.address)),
                   () ->
                       blockers.add(
                           PromotionBlocker.Kind.RELEASING,
@@ -386,7 +393,10 @@ public final class ServiceViewBuilder {
           blockers.add(
               PromotionBlocker.Kind.OBSERVED,
               activity,
-              waitRemedy + "; afterwards, mpp service manage resumes management");
+              Remedy.of(waitRemedy)
+                  .then(
+                      "to resume management afterwards, run",
+                      mpp("service manage", topology.name())));
       case ServiceRole.Active _,
           ServiceRole.Failsafe _,
           ServiceRole.Claiming _,
@@ -403,8 +413,14 @@ public final class ServiceViewBuilder {
       blockers.add(
           PromotionBlocker.Kind.LEASE_STORE_NOT_CAUGHT_UP,
           EligibilityRule.NOT_CAUGHT_UP_MESSAGE,
-          (pairPeer.pair().isPresent() ? "the two sites" : "a majority of the sites and witnesses")
-              + " must reach each other (mpp list site)");
+          Remedy.of("wait")
+              .then(
+                  "if this persists, make sure that %s reach each other:"
+                      .formatted(
+                          pairPeer.pair().isPresent()
+                              ? "the two sites"
+                              : "a majority of the sites and witnesses"),
+                  MppCommand.LIST_SITES));
     } else if (entry.holder().isPresent() && !lease.isClaimable(nowNanos)) {
       addLeaseHeldBlocker(entry, entry.holder().get(), blockers);
     } else if (claimBlocker.isEmpty()) {
@@ -421,9 +437,10 @@ public final class ServiceViewBuilder {
       blockers.add(
           PromotionBlocker.Kind.PEER_NOT_PROVEN_DOWN,
           claimBlocker.get() + risk,
-          ("restore the other site or the link to it; if you have verified that it is"
-                  + " permanently lost, run at %s: mpp takeover %s --force")
-              .formatted(localSite, topology.name()));
+          Remedy.of("restore the other site or the link to it")
+              .then(
+                  "if you have verified that it is permanently lost, run",
+                  MppCommand.takeover(topology.name(), localSite)));
     }
     // Only the last ACTIVE site can complete a release.
     if (entry.settings().hasMode(ManagementState.Mode.RELEASING)
@@ -441,12 +458,14 @@ public final class ServiceViewBuilder {
    * @param peerUnreachable whether that site is the unreachable peer of a pair, so that no command
    *     can be committed
    */
-  static String stuckReleaseRemedy(LeaseEntry entry, boolean peerUnreachable) {
-    return "wait for the release to finish; if the last ACTIVE site is permanently lost: "
-        + (peerUnreachable
-            ? "remove it from mpp.yml and bootstrap a new lease store"
-                + " (docs/runbooks/permanent-quorum-loss.md)"
-            : "mpp service release " + entry.service() + " --force --keep-accounts");
+  static Remedy stuckReleaseRemedy(LeaseEntry entry, boolean peerUnreachable) {
+    Remedy end =
+        peerUnreachable
+            ? Remedy.of(
+                "remove it from mpp.yml and bootstrap a new lease store (docs/runbooks/permanent-quorum-loss.md)")
+            : Remedy.of(mpp("service release", entry.service(), "--force", "--keep-accounts"));
+    return Remedy.of("wait for the release to finish")
+        .then(end.withPrefix("if the last ACTIVE site is permanently lost,"));
   }
 
   private void addLeaseHeldBlocker(LeaseEntry entry, SiteId holder, BlockerCollector blockers) {

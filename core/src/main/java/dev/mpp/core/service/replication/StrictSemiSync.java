@@ -1,5 +1,7 @@
 package dev.mpp.core.service.replication;
 
+import static dev.mpp.core.model.MppCommand.mpp;
+
 import dev.mpp.core.event.CommandIds;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteCommand.AppendJournal;
@@ -10,6 +12,7 @@ import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.PromotionBlocker;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.service.command.CommandTracker;
@@ -386,7 +389,9 @@ public final class StrictSemiSync {
                     PromotionBlocker.Kind.WRITES_SUSPENDED,
                     "semi-sync-strict keeps %s read-only until a replica is in sync"
                         .formatted(server.address),
-                    "to accept writes on one server only, at %s: mpp service allow-async %s --reason TEXT"
-                        .formatted(topology.localSite(), topology.name())));
+                    Remedy.of(
+                        "accept writes on one server only:",
+                        mpp("service allow-async", topology.name(), "--reason", "TEXT")
+                            .onHostOf(topology.localSite()))));
   }
 }

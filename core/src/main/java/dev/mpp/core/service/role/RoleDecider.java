@@ -11,8 +11,11 @@ import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.model.ApplyBacklog;
+import dev.mpp.core.model.MppCommand;
+import dev.mpp.core.model.Problem;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.PromotionPurpose;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServiceName;
@@ -411,7 +414,7 @@ public final class RoleDecider {
     Set<SiteId> inSync = lease.entry().inSyncSites();
     String atRisk = lossReporter.atRiskSummary();
     return (inSync.size() > 1
-            ? "; in sync: " + inSync
+            ? "; in sync: " + lease.entry().describeInSyncSites()
             : topology.service().pools().size() == 1 && lease.entry().relayLog().isKnown()
                 ? "; in sync: " + lease.entry().relayLog().server()
                 : "; no other site has every acknowledged commit")
@@ -568,15 +571,21 @@ public final class RoleDecider {
           "takes over once %s has applied its relay log"
               .formatted(failsafe.findLaggingReplica().orElseThrow());
     }
-    String reason =
-        "the server at %s is still writable in failsafe mode; %s %s"
-            .formatted(holder, topology.localSite(), outlook);
-    String remedy =
-        ("start or reconnect the MPP node at %s; to take over now, run on the MPP host of %s:"
-                + " mpp takeover %s --force")
-            .formatted(holder, topology.localSite(), topology.name());
-    return deferredClaim(
-        LeaseClock.NEVER, reason, PromotionBlocker.Kind.LEASE_HELD, reason, remedy);
+    var kind = PromotionBlocker.Kind.LEASE_HELD;
+    var problem =
+        new Problem(
+            kind.code(),
+            "the server at %s is still writable in failsafe mode".formatted(holder),
+            List.of(topology.localSite() + " " + outlook),
+            Remedy.of("start or reconnect the MPP node at " + holder)
+                .then(
+                    "to take over now, run",
+                    MppCommand.takeover(topology.name(), topology.localSite())));
+    return new ClaimTiming(
+        false,
+        LeaseClock.NEVER,
+        problem.describe(),
+        Optional.of(new PromotionBlocker(kind, problem, Optional.empty())));
   }
 
   private String describeStandby(ClaimTiming claim, long nowNanos) {

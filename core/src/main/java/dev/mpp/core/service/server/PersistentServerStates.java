@@ -1,5 +1,6 @@
 package dev.mpp.core.service.server;
 
+import static dev.mpp.core.model.MppCommand.mpp;
 import static java.util.stream.Collectors.joining;
 
 import dev.mpp.core.event.OverrideRegistry;
@@ -13,6 +14,7 @@ import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.LossEvidence;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.PersistentServerState;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.ReplicationIntegrity;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
@@ -257,8 +259,9 @@ public final class PersistentServerStates {
         OperatorResult.refused(
             "the cause of the risk is still in effect on %s (%s)"
                 .formatted(server.address, settings),
-            "remove the cause, compare the tables, then run mpp recover %s --data-complete"
-                .formatted(server.address)));
+            Remedy.of(
+                "remove the cause, compare the tables, then run",
+                mpp("recover", server.address, "--data-complete"))));
   }
 
   /**

@@ -1,10 +1,13 @@
 package dev.mpp.core.service.switchover;
 
+import static dev.mpp.core.model.MppCommand.mpp;
+
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.OperatorResult;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerType;
 import dev.mpp.core.model.SwitchoverPhase;
@@ -83,7 +86,9 @@ public final class LocalSwitchoverController {
       return Optional.of(
           target.equals(address)
               ? OperatorResult.started(running)
-              : OperatorResult.refused(running, "wait for it, or run mpp switchover --cancel"));
+              : OperatorResult.refused(
+                  running,
+                  Remedy.of("wait for it, or run", mpp("switchover --cancel", topology.name()))));
     }
     Optional<OperatorResult> refusal =
         findBlocker(address, interruptsWork, step.nowNanos()).map(OperatorResult::refused);
@@ -96,7 +101,7 @@ public final class LocalSwitchoverController {
       return Optional.of(
           OperatorResult.refused(
               "a switchover to another site is in progress",
-              "wait for it, or run mpp switchover --cancel"));
+              Remedy.of("wait for it, or run", mpp("switchover --cancel", topology.name()))));
     }
     if (dryRun) {
       return Optional.empty();

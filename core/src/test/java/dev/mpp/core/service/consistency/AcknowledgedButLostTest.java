@@ -135,7 +135,7 @@ final class AcknowledgedButLostTest extends ControllerFixture {
         "an operator ran STOP SLAVE; START SLAVE");
     PromotionBlocker blocker = blocker(PromotionBlocker.Kind.RELAY_LOG_AT_RISK);
     assertContains(blocker.description(), "was restarted or stopped");
-    assertContains(blocker.remedy(), "do not start, stop or reset replication here");
+    assertContains(blocker.remedy().toString(), "do not start, stop or reset replication here");
   }
 
   /** The former ACTIVE server is destroyed, so only an operator can end the wait. */
@@ -143,8 +143,8 @@ final class AcknowledgedButLostTest extends ControllerFixture {
   void forcedTakeoverAcceptsLostRelayLog() {
     loseActiveSiteAndRelayLog();
     assertEndsWith(
-        blocker(PromotionBlocker.Kind.RELAY_LOG_AT_RISK).remedy(),
-        "at a: mpp takeover " + SERVICE + " --force");
+        blocker(PromotionBlocker.Kind.RELAY_LOG_AT_RISK).remedy().toString(),
+        "mpp takeover " + SERVICE + " --force --at a");
     assertContains(forceTakeover(), "at risk: unknown");
     assertTrue(claimsAfterPoll(restartedReplica()), this::lastDecision);
   }
@@ -905,7 +905,8 @@ final class AcknowledgedButLostTest extends ControllerFixture {
             SERVICE, FIRST_SERVER, PollFailure.MISSING_PRIVILEGES, "no procedure", 0));
     timeOutPollsUntilLeaseReleased();
     assertEquals(Optional.of(A), leaseEntry().holder(), this::lastDecision);
-    assertContains(blocker(PromotionBlocker.Kind.FENCE_FAILED).remedy(), "--state FAILED_OFFLINE");
+    assertContains(
+        blocker(PromotionBlocker.Kind.FENCE_FAILED).remedy().toString(), "--state FAILED_OFFLINE");
   }
 
   @Test
@@ -944,7 +945,8 @@ final class AcknowledgedButLostTest extends ControllerFixture {
         new SiteEvent.PollFailed(SERVICE, FIRST_SERVER, PollFailure.QUERY_FAILED, "any error", 0));
     timeOutPollsUntilLeaseReleased();
     assertEquals(Optional.of(A), leaseEntry().holder(), this::lastDecision);
-    assertContains(blocker(PromotionBlocker.Kind.FENCE_FAILED).remedy(), "--state FAILED_OFFLINE");
+    assertContains(
+        blocker(PromotionBlocker.Kind.FENCE_FAILED).remedy().toString(), "--state FAILED_OFFLINE");
   }
 
   @Test

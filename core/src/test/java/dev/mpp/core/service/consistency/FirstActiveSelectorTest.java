@@ -77,7 +77,7 @@ final class FirstActiveSelectorTest {
   }
 
   private static String remedy(Verdict verdict) {
-    return verdict.blockers().getFirst().remedy();
+    return verdict.blockers().getFirst().remedy().forSite(new SiteId("here")).toString();
   }
 
   /** No operator command makes MPP promote a server in observe mode. */
@@ -87,8 +87,8 @@ final class FirstActiveSelectorTest {
         List.of(neverPolled(PollFailure.REFUSED), site2Server(stopped("0-1-499")));
     Verdict observed =
         new FirstActiveSelector("shop", true, () -> 8 * SECOND).evaluate(both, false, 0);
-    assertEndsWith(remedy(observed), ONE + " is permanently lost: remove it from mpp.yml");
-    assertEndsWith(remedy(selector.evaluate(both, false, 0)), "takeover shop --force");
+    assertEndsWith(remedy(observed), ONE + " is permanently lost, remove it from mpp.yml");
+    assertEndsWith(remedy(selector.evaluate(both, false, 0)), "takeover shop --force --at here");
   }
 
   @Test
@@ -214,7 +214,8 @@ final class FirstActiveSelectorTest {
       assertContains(remedy(verdict), "add the source to every mpp.yml", "stop replication there");
     }
     assertEndsWith(
-        remedy(select(stoppedReplica)), "if it is permanently lost: mpp takeover shop --force");
+        remedy(select(stoppedReplica)),
+        "if it is permanently lost, run mpp takeover shop --force --at site2");
     assertEquals(List.of(TWO), selectForced(stoppedReplica).promotable());
     assertEquals(
         "the GTID position of " + ONE + " is unknown",

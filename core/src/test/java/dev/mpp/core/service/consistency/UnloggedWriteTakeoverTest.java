@@ -40,7 +40,7 @@ final class UnloggedWriteTakeoverTest extends ControllerFixture {
     repeat(200, this::pollAndCommit); // No check is answered.
 
     assertNo(PreparePromotion.class);
-    String remedy = blocker(PromotionBlocker.Kind.INCOMPLETE_DATA).remedy();
+    String remedy = blocker(PromotionBlocker.Kind.INCOMPLETE_DATA).remedy().toString();
     assertTrue(remedy.contains("mpp rejoin " + FIRST_SERVER + " --reseed --admin root"), remedy);
     assertTrue(remedy.contains("mpp takeover " + SERVICE + " --force"), remedy);
   }

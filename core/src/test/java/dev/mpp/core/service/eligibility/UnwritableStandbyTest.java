@@ -81,7 +81,8 @@ final class UnwritableStandbyTest extends ControllerFixture {
     completePendingFences(true);
     pollAfter(100, stopped());
     Fault fault = SiteDiagnosis.ofPool(A, view(), false).getFirst();
-    assertEquals(List.of(FaultCode.CANNOT_PROMOTE, FULL), List.of(fault.code(), fault.detail()));
+    assertEquals(
+        List.of(FaultCode.CANNOT_PROMOTE, FULL), List.of(fault.code(), fault.details().getFirst()));
     recover(FIRST_SERVER, DataDeclaration.NONE);
     pollAfter(100, stopped());
     assertTrue(
@@ -124,7 +125,7 @@ final class UnwritableStandbyTest extends ControllerFixture {
     Fault fault = SiteDiagnosis.ofPool(B, outOfSync, false).getLast();
     assertEquals(
         replicating, fault.describe(OptionalLong.empty()).contains("catching up"), fault::toString);
-    assertContains(fault.remedy(), "mpp ready --blockers " + SERVICE);
+    assertContains(fault.remedy().toString(), "mpp ready --blockers " + SERVICE);
   }
 
   /**
@@ -150,7 +151,9 @@ final class UnwritableStandbyTest extends ControllerFixture {
             view().blockers().stream()
                 .filter(g -> g.kind() == PromotionBlocker.Kind.SERVER_INELIGIBLE)
                 .toList());
-    assertEquals("mpp server unset " + FIRST_SERVER, blocker.remedy());
+    assertEquals(
+        "when the work is finished, run mpp server unset " + FIRST_SERVER,
+        blocker.remedy().toString());
   }
 
   @Test

@@ -79,6 +79,6 @@ final class WriterOverlapDetectorTest extends ServiceContextFixture {
   }
 
   private boolean isReported() {
-    return splitBrain.alert(context.localPool().pool()).isPresent();
+    return splitBrain.alert(context.topology().localSite(), context.localPool().pool()).isPresent();
   }
 }

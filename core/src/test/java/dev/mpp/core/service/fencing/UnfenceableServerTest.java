@@ -108,7 +108,7 @@ final class UnfenceableServerTest extends ControllerFixture {
     assertContains(
         lastDecision(), "fencing failed (FAILED: access denied), and the server is still writable");
     assertContains(
-        blocker(PromotionBlocker.Kind.FENCE_FAILED).remedy(),
+        blocker(PromotionBlocker.Kind.FENCE_FAILED).remedy().toString(),
         "make sure that " + SECOND_SERVER + " is shut down");
 
     for (int i = 0; i < 30; i++) {
@@ -145,7 +145,7 @@ final class UnfenceableServerTest extends ControllerFixture {
     PromotionBlocker blocker = view().blockers().getFirst();
     assertEquals(PromotionBlocker.Kind.FENCE_FAILED, blocker.kind());
     assertContains(blocker.description(), "its dead-man switch is not known to work");
-    assertContains(blocker.remedy(), "--state FAILED_OFFLINE");
+    assertContains(blocker.remedy().toString(), "--state FAILED_OFFLINE");
 
     overrideState(FIRST_SERVER, ServerState.FAILED_OFFLINE);
     runSteps(30, () -> timeOutPolls(FIRST_SERVER, 1));

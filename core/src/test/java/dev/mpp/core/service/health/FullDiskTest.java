@@ -33,7 +33,7 @@ final class FullDiskTest extends ControllerFixture {
     becomeActive();
     poll(writable("0-1-10").withBinlogOff());
     assertEquals(FaultCode.BINLOG_UNUSABLE, fault().code());
-    assertContains(fault().remedy(), "restart that server");
+    assertContains(fault().remedy().toString(), "restart that server");
   }
 
   @ParameterizedTest

@@ -53,7 +53,7 @@ final class PurgedReplicaTest extends ControllerFixture {
     assertContains(poolServer(SECOND_SERVER).message(), "it must be reseeded");
     assertEquals(
         "mpp rejoin 10.0.0.2:3306 --admin root",
-        SiteDiagnosis.ofPool(A, view(), true).getFirst().remedy());
+        SiteDiagnosis.ofPool(A, view(), true).getFirst().remedy().toString());
 
     refusePolls(SECOND_SERVER, 1);
     advanceWithRenewals(2500);

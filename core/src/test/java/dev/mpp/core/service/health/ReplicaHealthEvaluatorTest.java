@@ -16,11 +16,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.core.diagnosis.Fault;
 import dev.mpp.core.diagnosis.ServerDiagnosis;
 import dev.mpp.core.fixture.FactsBuilder;
 import dev.mpp.core.model.ConsistencyRisk;
-import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.ReplicationStatus.ErrorKind;
@@ -134,15 +132,6 @@ final class ReplicaHealthEvaluatorTest {
     assertStartsWith(remedy(assertFailsAt(16, withIoThreadStopped(""))), "fix the reported error");
   }
 
-  @Test
-  void remedyNamesSiteWhenShownElsewhere() {
-    Fault f =
-        new Fault(
-            A, Optional.of(FIRST_SERVER), FaultCode.RECOVERING, "it", "", "mpp recover H", true);
-    assertEquals("mpp recover H", f.remedyAt(A));
-    assertEquals("on the MPP host of a: mpp recover H", f.remedyAt(B));
-  }
-
   private String remedy(String error) {
     return remedy(withIoThreadStopped(error));
   }
@@ -181,7 +170,10 @@ final class ReplicaHealthEvaluatorTest {
             HealthLevel.FAIL,
             state,
             PoolMessage.of("any words"));
-    return ServerDiagnosis.findRemedy(A, server.toView(failed, 0, Optional.empty()));
+    return ServerDiagnosis.findFault(A, server.toView(failed, 0, Optional.empty()))
+        .orElseThrow()
+        .remedy()
+        .toString();
   }
 
   @Test

@@ -160,14 +160,15 @@ final class FailingAddressTest extends ControllerFixture {
                 "",
                 false,
                 new TrafficView(List.of(), List.of(), List.of(report)),
-                List.of())));
+                List.of(),
+                "")));
     receiveViewOfWitness();
   }
 
   private void assertStays(Kind alert, String detail) {
     assertEquals(Optional.empty(), leaseEntry().switchover());
     assertEquals(ServerState.ACTIVE, state());
-    assertContains(view().findAlert(alert).orElseThrow().detail(), detail);
+    assertContains(view().findAlert(alert).orElseThrow().problem().describe(), detail);
   }
 
   private String recoverPool() {
@@ -278,7 +279,8 @@ final class FailingAddressTest extends ControllerFixture {
     release(new CommandOrigin(A, settings.incarnation(), 100_000));
     makeActive(nextOriginOfB());
     probeForSeconds(20);
-    assertContains(view().reachProblem().orElseThrow().remedy(), "repair the write port");
+    assertContains(
+        view().reachProblem().orElseThrow().problem().remedy().toString(), "repair the write port");
     recoverPool();
     assertEquals(List.of(), view().alerts());
   }

@@ -19,6 +19,7 @@ import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.PoolViewBuilder;
 import dev.mpp.core.model.Reach;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.ServerActivity;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.SiteView;
@@ -151,7 +152,8 @@ final class IsolatedSiteTest extends ControllerFixture {
             "",
             false,
             TrafficView.NONE,
-            List.of());
+            List.of(),
+            "");
     dispatch(new SiteEvent.PeerViewReceived(view));
     receiveViewOfWitness();
   }
@@ -163,7 +165,7 @@ final class IsolatedSiteTest extends ControllerFixture {
   }
 
   private String alertDetail() {
-    return view().reachProblem().orElseThrow().detail();
+    return view().reachProblem().orElseThrow().problem().describe();
   }
 
   @Test
@@ -292,7 +294,7 @@ final class IsolatedSiteTest extends ControllerFixture {
     advanceWithRenewals(1_000);
     dispatch(new SiteEvent.CheckpointResult(EXTERNAL, false, "timeout", nowNanos, 0));
     // B loses its uplink between the proposal and its commit.
-    alertsOfB = List.of(new NetworkAlert(NetworkAlert.Kind.ISOLATED, "probes failed", ""));
+    alertsOfB = List.of(new NetworkAlert(NetworkAlert.Kind.ISOLATED, "probes failed", Remedy.NONE));
     receiveViews();
     probeRounds(32, false, false);
     assertKeepsServing();
@@ -317,7 +319,7 @@ final class IsolatedSiteTest extends ControllerFixture {
   @ParameterizedTest
   @EnumSource(names = {"CHECKPOINTS_FAILING", "ISOLATED", "ISOLATION_HOLD_DOWN"})
   void refusesSwitchoverToSiteWithInsufficientReach(NetworkAlert.Kind kind) {
-    alertsOfB = List.of(new NetworkAlert(kind, "probes failed", "repair the uplink"));
+    alertsOfB = List.of(new NetworkAlert(kind, "probes failed", Remedy.of("repair the uplink")));
     startActive(_ -> {});
     var request =
         OperatorSwitchoverBuilder.builder()

@@ -54,7 +54,7 @@ final class PairModeControllerTest extends ControllerFixture {
         NO_PROOF_REASON
             + "; a takeover would put at risk: none: this server was also the last ACTIVE server",
         blocker.description());
-    assertContains(blocker.remedy(), "at a: mpp takeover " + SERVICE + " --force");
+    assertContains(blocker.remedy().toString(), "mpp takeover " + SERVICE + " --force --at a");
     assertTrue(journal("pair").stream().anyMatch(j -> j.reason().contains(NO_PROOF_REASON)));
 
     setPeerState(false, Map.of());
@@ -77,7 +77,7 @@ final class PairModeControllerTest extends ControllerFixture {
         view().reason(), "the other site has not acknowledged any recent lease request");
     assertEquals(
         PromotionBlocker.LEASE_STORE_PORT_REMEDY,
-        blocker(PromotionBlocker.Kind.NO_QUORUM).remedy());
+        blocker(PromotionBlocker.Kind.NO_QUORUM).remedy().toString());
     assertTrue(
         view().blockersFor(PromotionPurpose.LEASE_RANKING).isEmpty(),
         "it has the most data, so it ranks first when the lease store is back");

@@ -230,7 +230,7 @@ final class TerminalRejoinSupervisor extends TerminalProgress implements RejoinS
           server.address(),
           Optional.empty(),
           "rows differ from the ACTIVE server: "
-              + ConsistencyRisk.REVERT_MISMATCH.remedyFor(server.address()));
+              + ConsistencyRisk.REVERT_MISMATCH.remedy().forServer(server.address()));
     } catch (CliFailure notHeld) {
       throw new IOException(
           ("%s. The server could NOT be held out of service (%s) and may become ACTIVE. At its"

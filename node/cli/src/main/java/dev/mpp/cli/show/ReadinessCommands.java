@@ -8,7 +8,6 @@ import dev.mpp.cli.plan.TimingReport;
 import dev.mpp.cli.terminal.CliText;
 import dev.mpp.cli.terminal.FindingText;
 import dev.mpp.cli.terminal.TextPage;
-import dev.mpp.core.text.Clauses;
 import dev.mpp.core.text.ElapsedTime;
 import dev.mpp.proto.v1.CheckResult;
 import dev.mpp.proto.v1.FailoverRole;
@@ -289,7 +288,9 @@ public final class ReadinessCommands {
       warnIfInsecure(page, reply.getInsecure());
       for (ServiceReadiness s : reply.getServicesList()) {
         page.title(s.getService() + ": " + formatResult(s));
-        Clauses.split(s.getSummary()).forEach(clause -> page.paragraph(2, clause));
+        List<String> summary =
+            s.getSummaryLinesCount() > 0 ? s.getSummaryLinesList() : List.of(s.getSummary());
+        summary.forEach(line -> page.paragraph(2, line));
         s.getSitesList().stream()
             .filter(site -> site.getRole() != FailoverRole.FAILOVER_ROLE_WITNESS)
             .forEach(site -> printSite(page, s, site));

@@ -136,7 +136,8 @@ public record CompactStatusScreen(StatusReply reply, Terminal terminal, AnsiColo
             .toList();
     if (!checkpoints.isEmpty()
         && checkpoints.stream().allMatch(h -> h == HealthLevel.HEALTH_LEVEL_OK)) {
-      facts.add(checkpoints.size() + " checkpoints OK");
+      facts.add(
+          checkpoints.size() + (checkpoints.size() == 1 ? " checkpoint OK" : " checkpoints OK"));
     }
     return String.join(", ", facts);
   }

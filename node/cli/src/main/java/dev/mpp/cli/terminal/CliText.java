@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
 public final class CliText {
   private static final Pattern FINAL_COMMAND =
       Pattern.compile(
-          "(?<!\\S)mpp(?: [a-z]+){1,2}(?: [^-\\s]\\S*)?(?: --[a-z-]+(?: [^-\\s][^\\s,;]*)?)+$");
+          "(?<!\\S)mpp(?: [a-z][a-z-]*){1,2}(?: --[a-z-]+(?: [^-\\s][^\\s,;]*)?| [^\\s,;()]*[\\d.:][^\\s,;()]*)++$");
 
   private CliText() {}
 

@@ -38,7 +38,8 @@ class DistanceAdviceTest {
     List<Finding> findings = advise("a1:0.1:h1 b1:80:h3 a2:0.6:h2 b2:81:h4");
     assertEndsWith("each commit at a1 waits about 0.5 ms for a2", findings.get(0).description());
     assertEquals(Severity.WARNING, findings.get(1).severity());
-    assertEndsWith("--region region1=a1,a2 --region region2=b1,b2", findings.get(1).remedy());
+    assertEndsWith(
+        "--region region1=a1,a2 --region region2=b1,b2", findings.get(1).remedy().toString());
   }
 
   @Test
@@ -50,7 +51,7 @@ class DistanceAdviceTest {
     assertEndsWith(
         ": --site paris-1=h1 --site paris-2=h2 --site tokyo-1=h3 --site tokyo-2=h4"
             + " --region region1=paris-1,paris-2 --region region2=tokyo-1,tokyo-2",
-        findings.get(1).remedy());
+        findings.get(1).remedy().toString());
   }
 
   @Test

@@ -341,7 +341,11 @@ final class AdministratorRolesIT extends RealServerTestBase {
     prepare();
     Connection manager = closeLater(db.connectAs(MANAGER));
     String remedy =
-        ReadOnlyBypassCheck.forAdoption().check(manager, List.of(), 0).getFirst().remedy();
+        ReadOnlyBypassCheck.forAdoption()
+            .check(manager, List.of(), 0)
+            .getFirst()
+            .remedy()
+            .toString();
 
     db.execute(remedy.substring(0, remedy.indexOf("; then")));
     assertRefused(INSERT);

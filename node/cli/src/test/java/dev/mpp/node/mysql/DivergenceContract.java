@@ -779,7 +779,7 @@ abstract class DivergenceContract extends RealServerPairTestBase {
     diverge("INSERT INTO app.t (v) VALUES (102)");
     first.executeLocally("DELETE FROM app.t WHERE v = 100");
     Path earlier = Files.writeString(mpp.file("discarded.sql.binlog"), "earlier incident");
-    String remedy = code.remedyFor(new SiteId("a"), first.address());
+    String remedy = code.remedyFor(new SiteId("a"), first.address()).toString();
     String[] command =
         (remedy.substring(remedy.indexOf("rejoin ")) + " --admin-password-file " + mpp.file("root"))
             .replace("discarded.sql", mpp.file("discarded.sql").toString())

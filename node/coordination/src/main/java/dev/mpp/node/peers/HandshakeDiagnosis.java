@@ -1,6 +1,8 @@
 package dev.mpp.node.peers;
 
-import dev.mpp.core.model.HandshakeFailure;
+import dev.mpp.core.model.FaultCode;
+import dev.mpp.core.model.Problem;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.text.PlainText;
 import dev.mpp.tls.HandshakeFailures;
@@ -13,7 +15,7 @@ record HandshakeDiagnosis(SiteId self, SiteId peer) {
   private static final int MAX_LENGTH = 200;
 
   /** Returns empty for a timeout or a disconnect, which the network can cause. */
-  Optional<HandshakeFailure> ofException(Throwable cause) {
+  Optional<Problem> ofException(Throwable cause) {
     Optional<String> rejection = HandshakeFailures.certificateRejection(cause);
     if (rejection.isPresent()) {
       return Optional.of(ofTls(rejection.get(), remedyForPeerCertificate(cause)));
@@ -33,8 +35,8 @@ record HandshakeDiagnosis(SiteId self, SiteId peer) {
   }
 
   /** Describes a hello that one of the two nodes refused. */
-  HandshakeFailure ofRefusal(SiteId refusingSite, String reason) {
-    return new HandshakeFailure(
+  Problem ofRefusal(SiteId refusingSite, String reason) {
+    return toProblem(
         "%s refuses the connection: %s"
             .formatted(refusingSite, PlainText.sanitizeLine(reason, MAX_LENGTH)),
         "compare the deployment, sites and addresses in the mpp.yml of %s and %s"
@@ -42,15 +44,18 @@ record HandshakeDiagnosis(SiteId self, SiteId peer) {
   }
 
   /** Describes a hello that was refused because the two releases are too far apart. */
-  HandshakeFailure ofOutdatedRelease(SiteId outdatedSite, String reason) {
-    return new HandshakeFailure(
-        PlainText.sanitizeLine(reason, MAX_LENGTH), "upgrade MPP at " + outdatedSite);
+  Problem ofOutdatedRelease(SiteId outdatedSite, String reason) {
+    return toProblem(PlainText.sanitizeLine(reason, MAX_LENGTH), "upgrade MPP at " + outdatedSite);
   }
 
-  private HandshakeFailure ofTls(String reason, String remedy) {
-    return new HandshakeFailure(
+  private Problem ofTls(String reason, String remedy) {
+    return toProblem(
         "TLS with %s fails: %s".formatted(peer, PlainText.sanitizeLine(reason, MAX_LENGTH)),
         remedy);
+  }
+
+  private static Problem toProblem(String description, String remedy) {
+    return new Problem(FaultCode.SITE_UNREACHABLE, description, Remedy.of(remedy));
   }
 
   private String remedyForPeerCertificate(Throwable cause) {

@@ -2,8 +2,8 @@ package dev.mpp.node.peers;
 
 import static dev.mpp.node.peers.PeerStream.NO_RTT;
 
-import dev.mpp.core.model.HandshakeFailure;
 import dev.mpp.core.model.HostName;
+import dev.mpp.core.model.Problem;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
@@ -105,7 +105,7 @@ public final class PeerExchange implements AutoCloseable {
      *
      * @param failure empty once the peer is up, or no longer answers
      */
-    default void onHandshakeFailureChanged(SiteId peer, Optional<HandshakeFailure> failure) {}
+    default void onHandshakeFailureChanged(SiteId peer, Optional<Problem> failure) {}
 
     /** Called when a peer sends the traits of one of its servers, initially and after changes. */
     default void onTraitsReceived(SiteId peer, ServerProfile traits) {}
@@ -769,7 +769,7 @@ public final class PeerExchange implements AutoCloseable {
     private long reportedRttMicros = NO_RTT;
     private final RoundTripFilter roundTrips = new RoundTripFilter();
     private final HandshakeDiagnosis diagnosis;
-    private Optional<HandshakeFailure> handshakeFailure = Optional.empty();
+    private Optional<Problem> handshakeFailure = Optional.empty();
     private long handshakeFailedAtNanos;
 
     /**
@@ -783,7 +783,7 @@ public final class PeerExchange implements AutoCloseable {
       this.diagnosis = new HandshakeDiagnosis(config.self(), site);
     }
 
-    void recordHandshakeFailure(HandshakeFailure failure) {
+    void recordHandshakeFailure(Problem failure) {
       handshakeFailedAtNanos = clock.getAsLong();
       setHandshakeFailure(Optional.of(failure).filter(_ -> !up));
     }
@@ -800,10 +800,10 @@ public final class PeerExchange implements AutoCloseable {
       }
     }
 
-    private void setHandshakeFailure(Optional<HandshakeFailure> failure) {
+    private void setHandshakeFailure(Optional<Problem> failure) {
       if (!failure.equals(handshakeFailure)) {
         handshakeFailure = failure;
-        Optional<HandshakeFailure> ofAnyInstance =
+        Optional<Problem> ofAnyInstance =
             links.values().stream()
                 .filter(link -> link.site.equals(site))
                 .flatMap(link -> link.handshakeFailure.stream())

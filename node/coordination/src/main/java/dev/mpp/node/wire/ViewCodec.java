@@ -8,6 +8,7 @@ import dev.mpp.core.model.AckWaits;
 import dev.mpp.core.model.ApplyBacklog;
 import dev.mpp.core.model.BinlogProblem;
 import dev.mpp.core.model.CheckpointClass;
+import dev.mpp.core.model.CommandContext;
 import dev.mpp.core.model.CommitAudit;
 import dev.mpp.core.model.CommitDelay;
 import dev.mpp.core.model.CommitPacing;
@@ -21,7 +22,6 @@ import dev.mpp.core.model.FailsafeStatus;
 import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.GtidGap;
 import dev.mpp.core.model.GtidSet;
-import dev.mpp.core.model.HandshakeFailure;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.HoldPurpose;
@@ -32,9 +32,11 @@ import dev.mpp.core.model.MariaDbGtidSet;
 import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.NodeFault;
 import dev.mpp.core.model.PollFailure;
+import dev.mpp.core.model.Problem;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.Reach;
 import dev.mpp.core.model.RelayLogId;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.ReplicationIntegrity;
 import dev.mpp.core.model.ReplicationStatus;
 import dev.mpp.core.model.SemiSyncStatus;
@@ -164,7 +166,8 @@ public final class ViewCodec {
             .setConfigHash(view.configHash())
             .setReach(REACH.encode(view.reach()))
             .setInstance(view.instance())
-            .setPassive(view.passive());
+            .setPassive(view.passive())
+            .setConfigFile(view.configFile());
 
     for (CheckpointView checkpoint : view.checkpoints()) {
       builder
@@ -193,7 +196,9 @@ public final class ViewCodec {
       link.setSeenViewIncarnation(l.afterView().incarnation())
           .setSeenViewSequence(l.afterView().sequence());
       l.handshakeFailure()
-          .ifPresent(f -> link.setHandshakeProblem(f.problem()).setHandshakeRemedy(f.remedy()));
+          .ifPresent(
+              f ->
+                  link.setHandshakeProblem(f.describe()).setHandshakeRemedy(f.remedy().toString()));
     }
     view.roles()
         .forEach(r -> builder.addRolesBuilder().setService(r.service().name()).setEpoch(r.epoch()));
@@ -245,7 +250,8 @@ public final class ViewCodec {
         view.getInstance(),
         view.getPassive(),
         TrafficCodec.decode(view),
-        view.getProblemsList().stream().map(ViewCodec::decode).toList());
+        view.getProblemsList().stream().map(ViewCodec::decode).toList(),
+        view.getConfigFile());
   }
 
   private static NodeFault decode(dev.mpp.proto.v1.NodeFault problem) {
@@ -256,23 +262,39 @@ public final class ViewCodec {
         Optional.of(problem.getService()).filter(name -> !name.isEmpty()).map(ServiceName::new));
   }
 
-  public static dev.mpp.proto.v1.PromotionBlocker encode(PromotionBlocker blocker) {
+  private static dev.mpp.proto.v1.PromotionBlocker encode(PromotionBlocker blocker) {
+    var builder = encode(blocker, CommandContext.NONE).toBuilder();
+    ProblemCodec.encode(blocker.problem()).ifPresent(builder::setParts);
+    return builder.build();
+  }
+
+  /** Encodes a blocker for an operator, with a remedy that is ready to print. */
+  public static dev.mpp.proto.v1.PromotionBlocker encode(
+      PromotionBlocker blocker, CommandContext context) {
     return dev.mpp.proto.v1.PromotionBlocker.newBuilder()
         .setKind(BLOCKER_KIND.encode(blocker.kind()))
         .setDescription(blocker.description())
-        .setRemedy(blocker.remedy())
+        .setRemedy(context.toLine(blocker.remedy()))
         .setServer(blocker.server().map(ServerAddress::toString).orElse(""))
         .build();
   }
 
   private static PromotionBlocker decode(dev.mpp.proto.v1.PromotionBlocker blocker) {
+    PromotionBlocker.Kind kind = BLOCKER_KIND.decode(blocker.getKind());
     return new PromotionBlocker(
-        BLOCKER_KIND.decode(blocker.getKind()),
-        blocker.getDescription(),
-        blocker.getRemedy(),
+        kind,
+        ProblemCodec.decode(
+            kind.code(), blocker.getDescription(), blocker.getRemedy(), blocker.getParts()),
         blocker.getServer().isEmpty()
             ? Optional.empty()
             : Optional.of(ServerAddress.parse(blocker.getServer())));
+  }
+
+  private static NetworkAlert decode(dev.mpp.proto.v1.NetworkAlert alert) {
+    NetworkAlert.Kind kind = ALERT.decode(alert.getKind());
+    return new NetworkAlert(
+        kind,
+        ProblemCodec.decode(kind.code(), alert.getDetail(), alert.getRemedy(), alert.getParts()));
   }
 
   private static CheckpointView decode(dev.mpp.proto.v1.CheckpointView checkpoint) {
@@ -307,11 +329,13 @@ public final class ViewCodec {
     pool.servers().forEach(server -> builder.addServers(encode(server)));
     pool.blockers().forEach(blocker -> builder.addBlockers(encode(blocker)));
     for (NetworkAlert alert : pool.alerts()) {
-      builder
-          .addAlertsBuilder()
-          .setKind(ALERT.encode(alert.kind()))
-          .setDetail(alert.detail())
-          .setRemedy(alert.remedy());
+      var encoded =
+          builder
+              .addAlertsBuilder()
+              .setKind(ALERT.encode(alert.kind()))
+              .setDetail(alert.problem().describe())
+              .setRemedy(alert.problem().remedy().toString());
+      ProblemCodec.encode(alert.problem()).ifPresent(encoded::setParts);
     }
 
     pool.cluster().map(ClusterCodec::encode).ifPresent(builder::setCluster);
@@ -353,9 +377,7 @@ public final class ViewCodec {
         pool.hasSemiSyncAssignment()
             ? Optional.of(decode(pool.getSemiSyncAssignment()))
             : Optional.empty(),
-        pool.getAlertsList().stream()
-            .map(a -> new NetworkAlert(ALERT.decode(a.getKind()), a.getDetail(), a.getRemedy()))
-            .toList(),
+        pool.getAlertsList().stream().map(ViewCodec::decode).toList(),
         new LossEvidence(
             pool.getCommitAuditsList().stream().map(ViewCodec::decode).toList(),
             pool.getReplacementsList().stream().map(ViewCodec::decode).toList(),
@@ -853,7 +875,11 @@ public final class ViewCodec {
         l.getRttMicros(),
         l.getAgeMillis(),
         after,
-        Optional.of(new HandshakeFailure(l.getHandshakeProblem(), l.getHandshakeRemedy()))
+        Optional.of(
+                new Problem(
+                    FaultCode.SITE_UNREACHABLE,
+                    l.getHandshakeProblem(),
+                    Remedy.of(l.getHandshakeRemedy())))
             .filter(_ -> l.hasHandshakeProblem()));
   }
 
@@ -897,12 +923,19 @@ public final class ViewCodec {
   }
 
   public static dev.mpp.proto.v1.Finding encode(Finding finding) {
+    return encode(finding, CommandContext.NONE).toBuilder()
+        .addAllRemedySteps(ProblemCodec.encode(finding.remedy()))
+        .build();
+  }
+
+  /** Encodes a finding for an operator, with a remedy that is ready to print. */
+  public static dev.mpp.proto.v1.Finding encode(Finding finding, CommandContext context) {
     return dev.mpp.proto.v1.Finding.newBuilder()
         .setCheck(finding.check().name())
         .setResult(CHECK_RESULT.encode(finding.result()))
         .setSeverity(SEVERITY.encode(finding.severity()))
         .setDescription(finding.description())
-        .setRemedy(finding.remedy())
+        .setRemedy(context.toLine(finding.remedy()))
         .build();
   }
 
@@ -912,7 +945,8 @@ public final class ViewCodec {
         SEVERITY.decode(finding.getSeverity()),
         new CheckId(finding.getCheck()),
         finding.getDescription(),
-        finding.getRemedy());
+        ProblemCodec.decode(finding.getRemedy(), finding.getRemedyStepsList()),
+        Finding.Fix.OTHER);
   }
 
   public static dev.mpp.proto.v1.HealthLevel encode(HealthLevel status) {

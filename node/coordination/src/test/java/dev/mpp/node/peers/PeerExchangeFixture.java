@@ -1,6 +1,6 @@
 package dev.mpp.node.peers;
 
-import dev.mpp.core.model.HandshakeFailure;
+import dev.mpp.core.model.Problem;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.readiness.ServerProfile;
@@ -120,8 +120,8 @@ final class PeerExchangeFixture implements AutoCloseable, PeerExchange.Listener 
   }
 
   @Override
-  public void onHandshakeFailureChanged(SiteId peer, Optional<HandshakeFailure> failure) {
-    handshakeAdvice = failure.map(f -> f.problem() + " -> " + f.remedy()).orElse("");
+  public void onHandshakeFailureChanged(SiteId peer, Optional<Problem> failure) {
+    handshakeAdvice = failure.map(f -> f.description() + " -> " + f.remedy()).orElse("");
   }
 
   @Override

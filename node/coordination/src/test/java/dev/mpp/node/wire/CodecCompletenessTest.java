@@ -7,8 +7,14 @@ import static dev.mpp.node.wire.RandomRecords.withoutGaps;
 import dev.mpp.core.check.Finding;
 import dev.mpp.core.event.InstanceHeartbeat;
 import dev.mpp.core.model.ClusterHistory;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.LossEvidence;
+import dev.mpp.core.model.MppCommand;
+import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.PersistentServerState;
+import dev.mpp.core.model.Problem;
+import dev.mpp.core.model.PromotionBlocker;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.ReplicationStatus;
 import dev.mpp.core.model.SemiSyncStatus;
 import dev.mpp.core.model.SiteView;
@@ -22,8 +28,44 @@ import org.junit.jupiter.api.Test;
  * simulator passes these records without encoding them, and would not notice.
  */
 final class CodecCompletenessTest {
-  private static RandomRecords randomViews() {
+  /** Every command has words, and every step has a text or a command. */
+  private static RandomRecords randomProblems() {
     return new RandomRecords()
+        .constrain(
+            MppCommand.class,
+            command ->
+                command.words().isEmpty() ? with(command, "words", List.of("status")) : command)
+        .constrain(
+            Remedy.Step.class,
+            step ->
+                step.text().isEmpty() && step.command().isEmpty()
+                    ? with(step, "text", "wait")
+                    : step);
+  }
+
+  private static RandomRecords randomViews() {
+    return randomProblems()
+        // The code follows from the kind.
+        .constrain(
+            PromotionBlocker.class,
+            blocker ->
+                with(blocker, "problem", with(blocker.problem(), "code", blocker.kind().code())))
+        .constrain(
+            NetworkAlert.class,
+            alert -> with(alert, "problem", with(alert.problem(), "code", alert.kind().code())))
+        // A failed handshake has one description and one step.
+        .constrain(
+            SiteView.LinkView.class,
+            link ->
+                link.withHandshakeFailure(
+                    link.handshakeFailure()
+                        .map(
+                            failure ->
+                                new Problem(
+                                    FaultCode.SITE_UNREACHABLE,
+                                    failure.describe(),
+                                    Remedy.of(failure.remedy().toString())))))
+
         // A replica with semi-sync enabled always counts as acknowledging.
         .constrain(
             SemiSyncStatus.class,
@@ -67,7 +109,7 @@ final class CodecCompletenessTest {
   void serverProfileIsComplete() throws Exception {
     assertComplete(
         ServerProfile.class,
-        new RandomRecords().constrain(Finding.class, finding -> finding.withFix(Finding.Fix.OTHER)),
+        randomProblems().constrain(Finding.class, finding -> finding.withFix(Finding.Fix.OTHER)),
         profile -> ViewCodec.decode(ViewCodec.encode(profile)),
         "Finding.fix");
   }

@@ -29,6 +29,7 @@ public final class SiteViews {
         "",
         false,
         TrafficView.NONE,
-        List.of());
+        List.of(),
+        "");
   }
 }

@@ -6,7 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.diagnosis.ServerDiagnosis;
 import dev.mpp.core.model.BinlogProblem;
+import dev.mpp.core.model.MppCommand;
 import dev.mpp.core.model.PollFailure;
+import dev.mpp.core.model.PromotionBlocker;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
@@ -15,6 +18,7 @@ import dev.mpp.proto.v1.PoolView;
 import dev.mpp.proto.v1.ReplicationErrorKind;
 import dev.mpp.proto.v1.ServerState;
 import dev.mpp.proto.v1.ServerView;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Checks that a peer may word its view differently without changing what this node concludes. */
@@ -45,7 +49,25 @@ final class ViewWordingTest {
     problem.setKind(BinlogProblemKind.BINLOG_PROBLEM_KIND_GTID_MODE_OFF).setSettings("other words");
     assertTrue(receivedFacts().integrity().isBinlogOff());
     assertEquals(
-        "on db1:3306: set gtid_mode=ON", ServerDiagnosis.findRemedy(new SiteId("a"), received()));
+        "on db1:3306: set gtid_mode=ON",
+        ServerDiagnosis.findFault(new SiteId("a"), received()).orElseThrow().remedy().toString());
+  }
+
+  @Test
+  void remedyKeepsItsCommandsAndIsReadableByOlderNodes() {
+    var blocker =
+        new PromotionBlocker(
+            PromotionBlocker.Kind.RPO_BOUND,
+            "too far behind",
+            Remedy.of("wait").then("or run", MppCommand.takeover("db.example.com", "b")));
+    PoolView.Builder sent =
+        ViewCodec.encode(ViewCodec.decode(pool.build()).withBlockers(List.of(blocker))).toBuilder();
+    assertEquals(List.of(blocker), ViewCodec.decode(sent.build()).blockers());
+
+    sent.getBlockersBuilder(0).clearParts();
+    assertEquals(
+        Remedy.of("wait; or run mpp takeover db.example.com --force --at b"),
+        ViewCodec.decode(sent.build()).blockers().getFirst().remedy());
   }
 
   @Test

@@ -148,7 +148,7 @@ final class OperatorRequestHandler {
     };
   }
 
-  private static dev.mpp.proto.v1.OperatorResult encode(OperatorResult result) {
+  private dev.mpp.proto.v1.OperatorResult encode(OperatorResult result) {
     dev.mpp.proto.v1.OperatorResult.Builder b = dev.mpp.proto.v1.OperatorResult.newBuilder();
     return switch (result) {
       case OperatorResult.Done a -> b.setOutcome(Outcome.DONE).setText(a.message()).build();
@@ -158,7 +158,10 @@ final class OperatorRequestHandler {
       case OperatorResult.Assumption a ->
           b.setOutcome(Outcome.STARTED).setText(a.describe()).setAssumption(a.fact()).build();
       case OperatorResult.Refused a ->
-          b.setOutcome(Outcome.REFUSED).setText(a.reason()).setRemedy(a.remedy()).build();
+          b.setOutcome(Outcome.REFUSED)
+              .setText(a.reason())
+              .setRemedy(request.snapshot().commandContext().toLine(a.remedy()))
+              .build();
     };
   }
 }

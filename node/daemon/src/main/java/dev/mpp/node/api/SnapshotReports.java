@@ -6,13 +6,13 @@ import dev.mpp.core.diagnosis.FailoverPlan.FailoverRole;
 import dev.mpp.core.diagnosis.NodeWarning;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.ManagementState;
+import dev.mpp.core.model.CommandContext;
 import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.readiness.Readiness;
 import dev.mpp.core.readiness.StandbyReadiness;
-import dev.mpp.core.text.Clauses;
 import dev.mpp.node.api.control.NodeControl;
 import dev.mpp.node.wire.ViewCodec;
 import dev.mpp.proto.v1.CheckpointsReply;
@@ -48,6 +48,7 @@ import dev.mpp.view.status.RegionEvaluator;
 import dev.mpp.view.status.RegionStatus;
 import dev.mpp.view.status.ServiceVerdict;
 import dev.mpp.view.status.VerdictEvaluator;
+import dev.mpp.view.status.WorkInProgress;
 import dev.mpp.view.status.WriteStatus;
 import java.util.HashSet;
 import java.util.List;
@@ -104,8 +105,7 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
             .setStale(nowNanos - snapshot.takenAtNanos() > NodeSnapshot.STALE_AFTER_NANOS)
             .setLocal(encodeView(snapshot.localView()))
             .setInsecure(snapshot.insecure())
-            .addAllWarnings(
-                control.warnings().stream().map(SnapshotReports::encodeWarning).toList())
+            .addAllWarnings(control.warnings().stream().map(this::encodeWarning).toList())
             .addAllNodes(control.nodes())
             .setFeatureGate(control.featureGate())
             .addAllPublishers(control.publisherStatus())
@@ -149,11 +149,35 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
     return builder.build();
   }
 
+  /** Replaces the remedies, which the pool's site has written for any reader. */
+  private void wordRemedies(
+      SiteId site, SiteView.PoolView pool, dev.mpp.proto.v1.PoolView.Builder encoded) {
+    CommandContext context = snapshot.commandContext();
+    for (int i = 0; i < pool.blockers().size(); i++) {
+      var blocker = pool.blockers().get(i);
+      encoded.setBlockers(
+          i,
+          ViewCodec.encode(
+              snapshot
+                  .findService(pool.service())
+                  .map(service -> WorkInProgress.withRejoinRemedy(snapshot, service, site, blocker))
+                  .orElse(blocker),
+              context));
+    }
+    for (int i = 0; i < pool.alerts().size(); i++) {
+      encoded
+          .getAlertsBuilder(i)
+          .clearParts()
+          .setRemedy(context.toLine(pool.alerts().get(i).problem().remedy()));
+    }
+  }
+
   /** Encodes a site's view and adds how long this node has seen each server in its state. */
   private dev.mpp.proto.v1.SiteView encodeView(SiteView v) {
     dev.mpp.proto.v1.SiteView.Builder builder = ViewCodec.encode(v).toBuilder();
     for (int p = 0; p < v.pools().size(); p++) {
       SiteView.PoolView pool = v.pools().get(p);
+      wordRemedies(v.site(), pool, builder.getPoolsBuilder(p));
       for (int n = 0; n < pool.servers().size(); n++) {
         var server = builder.getPoolsBuilder(p).getServersBuilder(n);
         control
@@ -354,11 +378,11 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
     };
   }
 
-  private static StatusWarning encodeWarning(NodeWarning warning) {
+  private StatusWarning encodeWarning(NodeWarning warning) {
     return StatusWarning.newBuilder()
         .setCode(warning.code().externalName())
         .setSubject(warning.subject())
-        .setMessage(warning.message())
+        .setMessage(warning.problem().describe(snapshot.commandContext()))
         .setRunbook(warning.code().runbook())
         .build();
   }
@@ -410,7 +434,10 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
             .setActive(report.isActive())
             .setStale(report.stale());
     report.viewAgeNanos().ifPresent(ageNanos -> builder.setAgeMillis(toMillis(ageNanos)));
-    report.blockers().forEach(blocker -> builder.addBlockers(ViewCodec.encode(blocker)));
+    report
+        .blockers()
+        .forEach(
+            blocker -> builder.addBlockers(ViewCodec.encode(blocker, snapshot.commandContext())));
     return builder.build();
   }
 
@@ -464,7 +491,10 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
               .setSite(forecast.site().name())
               .setRole(encodeFailoverRole(forecast.role()));
       forecast.missingTransactions().ifPresent(site::setMissingTransactions);
-      forecast.blockers().forEach(blocker -> site.addBlockers(ViewCodec.encode(blocker)));
+      forecast
+          .blockers()
+          .forEach(
+              blocker -> site.addBlockers(ViewCodec.encode(blocker, snapshot.commandContext())));
       ageMillis(viewTimeNanos(forecast.site())).ifPresent(site::setAgeMillis);
     }
     return builder.build();
@@ -531,9 +561,12 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
             .setObserved(snapshot.isObserveOnly(service))
             .addAllSkippedChecks(readiness.skippedChecks().stream().map(CheckId::name).toList())
             .setReady(report.isReady())
-            .setSummary(Clauses.join(report.summary()))
+            .setSummary(String.join("; ", report.summary()))
+            .addAllSummaryLines(report.summary())
             .setActiveSite(siteNameOrEmpty(report.activeSite()));
-    readiness.activeFindings().forEach(f -> builder.addActiveFindings(ViewCodec.encode(f)));
+    readiness
+        .activeFindings()
+        .forEach(f -> builder.addActiveFindings(ViewCodec.encode(f, snapshot.commandContext())));
     snapshot
         .activeServer(name, nowNanos)
         .ifPresent(a -> builder.setActiveServer(a.server().toString()));
@@ -543,13 +576,15 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
               .addSitesBuilder()
               .setSite(site.site().name())
               .setRole(encodeFailoverRole(site.role()));
-      site.blockers().forEach(blocker -> encoded.addBlockers(ViewCodec.encode(blocker)));
+      site.blockers()
+          .forEach(
+              blocker -> encoded.addBlockers(ViewCodec.encode(blocker, snapshot.commandContext())));
       site.standbys().forEach(standby -> encoded.addServers(serverReadiness(standby)));
     }
     return builder.build();
   }
 
-  private static ServerReadiness serverReadiness(StandbyReadiness s) {
+  private ServerReadiness serverReadiness(StandbyReadiness s) {
     ServerReadiness.Builder builder =
         ServerReadiness.newBuilder()
             .setServer(s.server().address().toString())
@@ -558,7 +593,7 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
             .setMessage(s.server().message())
             .setSeeding(s.server().isSeeding())
             .setCompared(s.compared());
-    s.findings().forEach(d -> builder.addFindings(ViewCodec.encode(d)));
+    s.findings().forEach(d -> builder.addFindings(ViewCodec.encode(d, snapshot.commandContext())));
     return builder.build();
   }
 }

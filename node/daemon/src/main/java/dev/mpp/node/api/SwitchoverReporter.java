@@ -114,7 +114,10 @@ final class SwitchoverReporter implements SwitchoverAdmission.Listener {
   }
 
   void reportUnacknowledged(Set<String> sites) {
-    sendPhase("ACKNOWLEDGE", target, "waiting for " + sites + " to update DNS and health checks");
+    sendPhase(
+        "ACKNOWLEDGE",
+        target,
+        "waiting for " + String.join(", ", sites) + " to update DNS and health checks");
   }
 
   void reportEnd(SwitchoverEnd end) {

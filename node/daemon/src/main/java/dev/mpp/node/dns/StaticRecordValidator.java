@@ -78,7 +78,8 @@ public final class StaticRecordValidator {
             "",
             false,
             TrafficView.NONE,
-            List.of());
+            List.of(),
+            "");
     LeaseStoreHealth storeHealth =
         new LeaseStoreHealth("", "", 0, 0, "", LeaseStoreHealth.Participation.RAFT_VOTER);
     NodeSnapshot trial =

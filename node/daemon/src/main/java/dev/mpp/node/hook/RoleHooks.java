@@ -1,5 +1,7 @@
 package dev.mpp.node.hook;
 
+import static dev.mpp.core.model.MppCommand.mpp;
+
 import dev.mpp.core.diagnosis.NodeWarning;
 import dev.mpp.core.event.AppendJournalBuilder;
 import dev.mpp.core.event.SiteCommand;
@@ -7,6 +9,7 @@ import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.SwitchoverEntry;
 import dev.mpp.core.model.FaultCode;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServiceName;
@@ -398,9 +401,12 @@ public final class RoleHooks extends PeriodicWorker {
             new NodeWarning(
                 FaultCode.HOOK_FAILED,
                 service.name(),
-                ("%s: the hook %s failed at %s (mpp journal --kind hook): run it manually,"
-                        + " then run mpp reload at that site to clear this warning")
-                    .formatted(service, hook.command().getFirst(), localSite)));
+                "%s: the hook %s failed at %s"
+                    .formatted(service, hook.command().getFirst(), localSite),
+                Remedy.of("read its output:", mpp("journal --kind hook").at(localSite))
+                    .then(
+                        "run it manually, then clear this warning:",
+                        mpp("reload").onHostOf(localSite))));
       }
     }
   }

@@ -1,10 +1,13 @@
 package dev.mpp.node.inspection;
 
+import static dev.mpp.core.model.MppCommand.mpp;
+
 import dev.mpp.core.check.CheckId;
 import dev.mpp.core.check.Finding;
 import dev.mpp.core.diagnosis.NodeWarning;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.PollFailure;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerState;
@@ -549,7 +552,7 @@ public final class ServerProfileCollector extends PeriodicWorker {
         Finding.error(
             CheckId.MPP_LOGIN,
             "the server refuses new logins by MPP: " + cause.getMessage(),
-            "mpp mysql check " + lastProfile.address() + " --admin USER");
+            Remedy.of(mpp("mysql check", lastProfile.address(), "--admin", "USER")));
     Stream<Finding> others =
         lastProfile.findings().stream().filter(finding -> !finding.check().equals(refusal.check()));
     return lastProfile.withFindings(Stream.concat(Stream.of(refusal), others).toList());

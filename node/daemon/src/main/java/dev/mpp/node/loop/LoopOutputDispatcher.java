@@ -286,6 +286,11 @@ public final class LoopOutputDispatcher implements NodeLoop.Output {
   }
 
   @Override
+  public String configFile() {
+    return node.configFile;
+  }
+
+  @Override
   public boolean hasAutoRejoin(ServiceName service) {
     ServiceConfig config = node.settings().services().get(service);
     return config != null && config.autoRejoin().isPresent();

@@ -116,6 +116,11 @@ public final class NodeLoop implements AutoCloseable {
     /** Returns the problems to report in this node's view. Must not block. */
     List<NodeFault> nodeProblems();
 
+    /** See {@link SiteView#configFile}. */
+    default String configFile() {
+      return "";
+    }
+
     /** Returns whether the configuration turns on automatic rejoin for the service. */
     boolean hasAutoRejoin(ServiceName service);
 
@@ -485,7 +490,7 @@ public final class NodeLoop implements AutoCloseable {
     skippedPolls = output.skippedPolls();
     NodeSnapshot next =
         assembler.assemble(
-            controller.view(nowNanos, skippedPolls),
+            controller.view(nowNanos, skippedPolls).withConfigFile(output.configFile()),
             new SnapshotAssembler.Configuration(
                 peers.get().stream()
                     .map(site -> new SnapshotAssembler.PeerSite(site.id(), site.witness()))

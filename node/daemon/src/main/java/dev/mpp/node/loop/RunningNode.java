@@ -11,6 +11,7 @@ import dev.mpp.node.config.ConfigKeys;
 import dev.mpp.node.config.FenceConfig;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.ServiceConfig;
+import dev.mpp.node.config.read.ConfigFile;
 import dev.mpp.node.dns.DnsTables;
 import dev.mpp.node.peers.PeerExchangeConfig;
 import dev.mpp.node.poll.SystemTime;
@@ -19,6 +20,7 @@ import dev.mpp.node.wiring.ServiceWiring;
 import dev.mpp.view.routing.LoadBalancerCheck;
 import dev.mpp.view.snapshot.NodeSnapshot;
 import dev.mpp.view.snapshot.NodeSnapshot.SiteAddress;
+import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.HashMap;
@@ -96,6 +98,10 @@ public final class RunningNode {
 
   private final SystemTime time = new SystemTime();
   private final RouterRegistry routers;
+
+  /** The file that recommended commands need as {@code --config}; empty if they need none. */
+  final String configFile;
+
   private volatile Settings settings;
   private volatile List<NodeFault> problems = List.of();
   private volatile @Nullable NodeSnapshot snapshot;
@@ -103,6 +109,15 @@ public final class RunningNode {
   private volatile @Nullable NodeLoop loop;
 
   public RunningNode(MppConfig initialConfig) {
+    this(initialConfig, Optional.empty());
+  }
+
+  /** Creates the context of a node that has read its configuration from a file. */
+  public RunningNode(MppConfig initialConfig, Optional<Path> file) {
+    configFile =
+        file.map(path -> path.toAbsolutePath().normalize().toString())
+            .filter(path -> !path.equals(ConfigFile.STANDARD_PATH))
+            .orElse("");
     settings = Settings.of(initialConfig, Optional.empty());
     var check =
         new LoadBalancerCheck(initialConfig.lease().duration(), () -> config().readLagLimit());

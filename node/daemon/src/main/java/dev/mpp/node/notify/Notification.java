@@ -1,5 +1,8 @@
 package dev.mpp.node.notify;
 
+import static dev.mpp.core.model.MppCommand.mpp;
+
+import dev.mpp.core.model.CommandContext;
 import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
@@ -33,7 +36,7 @@ record Notification(
     int eventCount) {
   private static final String TEST_PREFIX = "test/";
   private static final String DRILL_PREFIX = "drill/";
-  private static final String JOURNAL_COMMAND = "mpp journal --since 15m --service ";
+  private static final String JOURNAL_COMMAND = "journal --since 15m --service";
 
   /**
    * What an event is about and which sites report it.
@@ -61,14 +64,15 @@ record Notification(
     }
 
     /** Returns the topic of a node warning, which only the node that has the warning reports. */
-    static Topic ofWarning(String subject, FaultCode code, SiteId site) {
+    static Topic ofWarning(String subject, FaultCode code, SiteId site, CommandContext commands) {
       Event event =
           switch (code) {
             case CERTIFICATE_EXPIRING, CERTIFICATE_REJECTED -> Event.CERTIFICATE;
             case DISK_FAILING, DISK_NEARLY_FULL -> Event.DISK;
             default -> Event.WARNING;
           };
-      String command = event == Event.DISK ? "df -h; dmesg" : "mpp status --at " + site;
+      String command =
+          event == Event.DISK ? "df -h; dmesg" : commands.render(mpp("status").at(site));
       return new Topic(subject, event, Optional.empty(), List.of(site), command, Optional.of(code));
     }
 
@@ -149,14 +153,14 @@ record Notification(
    * Reports a finished failover or switchover. It is numbered by epoch, or by time if it happened
    * within one site.
    */
-  static Notification ofOutage(Outage outage, List<SiteId> sites) {
+  static Notification ofOutage(Outage outage, List<SiteId> sites, CommandContext commands) {
     Topic topic =
         new Topic(
             (outage.isWithinSite() ? "server-role/" : "role/") + outage.service(),
             outage.isPlanned() ? Event.SWITCHOVER : Event.FAILOVER,
             Optional.of(outage.service()),
             senderOrder(outage.to().site(), outage.isWithinSite() ? List.of() : sites),
-            JOURNAL_COMMAND + outage.service());
+            commands.render(mpp(JOURNAL_COMMAND, outage.service())));
     String reason =
         outage
                 .requestedBy()
@@ -190,14 +194,18 @@ record Notification(
    * @param sinceNanos the monotonic time at which this node learned of the revert
    */
   static Notification ofRevert(
-      ServiceName service, RecentRevert recent, List<SiteId> sites, long sinceNanos) {
+      ServiceName service,
+      RecentRevert recent,
+      List<SiteId> sites,
+      long sinceNanos,
+      CommandContext commands) {
     var topic =
         new Topic(
             "rejoin/" + service + "/" + recent.revert().server(),
             Event.REJOIN,
             Optional.of(service),
             senderOrder(recent.site(), sites),
-            "mpp journal --kind rejoin");
+            commands.render(mpp("journal --kind rejoin").at(recent.site())));
     long wallMillis = recent.revert().wallMillis();
     return new Notification(
         topic,
@@ -269,7 +277,7 @@ record Notification(
   /** Announces the start or end of a failure drill. */
   static Notification drill(
       SiteId site, ServiceName service, String headline, String reason, long wallMillis) {
-    String diagnosticCommand = JOURNAL_COMMAND + service;
+    String diagnosticCommand = mpp(JOURNAL_COMMAND, service).toString();
     var topic =
         new Topic(
             DRILL_PREFIX + service,

@@ -1,11 +1,15 @@
 package dev.mpp.node.notify;
 
+import static dev.mpp.core.model.MppCommand.mpp;
+
 import dev.mpp.core.diagnosis.Fault;
 import dev.mpp.core.diagnosis.NodeWarning;
 import dev.mpp.core.diagnosis.SiteDiagnosis;
+import dev.mpp.core.model.CommandContext;
 import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.LossEvidence;
 import dev.mpp.core.model.NetworkAlert;
+import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.ReseedAdvice;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServiceName;
@@ -68,6 +72,9 @@ final class NotificationPlanner {
   private Map<String, ObservedCondition> observedBySubject = new HashMap<>();
   private List<ObservedCondition> stableConditions = List.of();
 
+  /** Words the remedies of the snapshot that is being observed. */
+  private CommandContext commands = CommandContext.NONE;
+
   /** The notification of each recent automatic revert, oldest first for each service. */
   private Map<LossEvidence.Revert, Notification> reverts = Map.of();
 
@@ -126,7 +133,8 @@ final class NotificationPlanner {
             outages.stream()
                 .filter(outage -> outage.hasServerChanged() && outage.isWithinSite() == withinSite)
                 .filter(outage -> !withinSite || outage.to().site().equals(self))
-                .map(outage -> Notification.ofOutage(outage, sites.get()))
+                .map(
+                    outage -> Notification.ofOutage(outage, sites.get(), snapshot.commandContext()))
                 .toList());
       }
     }
@@ -399,6 +407,7 @@ final class NotificationPlanner {
    * problems alert no operator.
    */
   void observeConditions(NodeSnapshot snapshot, long nowNanos, long wallMillis) {
+    commands = snapshot.commandContext().forNotification();
     Map<String, ObservedCondition> next = new HashMap<>();
     List<ObservedCondition> result = new ArrayList<>();
     for (Condition condition : evaluateConditions(snapshot, nowNanos)) {
@@ -428,7 +437,8 @@ final class NotificationPlanner {
             recent.revert(),
             reverts.getOrDefault(
                 recent.revert(),
-                Notification.ofRevert(service.name(), recent, sites.get(), nowNanos)));
+                Notification.ofRevert(
+                    service.name(), recent, sites.get(), nowNanos, snapshot.commandContext())));
       }
     }
     reverts = next;
@@ -460,7 +470,7 @@ final class NotificationPlanner {
     List<Condition> result = new ArrayList<>();
     result.add(
         new Condition(
-            localTopic(self, "quorum/" + host, Event.NO_QUORUM, "mpp list site"),
+            localTopic(self, "quorum/" + host, Event.NO_QUORUM, commands.render(mpp("list site"))),
             served && !quorum ? Optional.of(host + noQuorumText) : Optional.empty(),
             host + " has regained quorum"));
     // The servers of released services may reject MPP's login.
@@ -516,7 +526,7 @@ final class NotificationPlanner {
               : PlainText.sanitizeLine(warning.subject()).replace('/', '_');
       String subject = prefix + warning.code().externalName() + "/" + affected;
       knownWarnings.put(subject, warning.code());
-      headlines.put(subject, host + ": " + warning.message());
+      headlines.put(subject, host + ": " + warning.problem().describe(commands));
     }
     List<Condition> conditions = new ArrayList<>();
     knownWarnings.forEach(
@@ -524,7 +534,7 @@ final class NotificationPlanner {
           String affected = subject.substring(subject.lastIndexOf('/') + 1);
           conditions.add(
               new Condition(
-                  Topic.ofWarning(subject, code, self),
+                  Topic.ofWarning(subject, code, self, commands),
                   Optional.ofNullable(headlines.get(subject)),
                   "%s: the warning %s has cleared for %s"
                       .formatted(host, code.externalName(), affected)));
@@ -546,13 +556,18 @@ final class NotificationPlanner {
                 Event.SPLIT_BRAIN,
                 Optional.of(name),
                 senderSites,
-                "mpp journal --kind split-brain --at " + site),
+                commands.render(mpp("journal --kind split-brain").at(site))),
             headline(name, faults, FaultCode.SPLIT_BRAIN),
             name + ": the split brain is resolved at " + site));
     // The incident stays open during the hold-down, so a flapping uplink is reported once.
     if (pool.hasAlert(NetworkAlert.Kind.ISOLATED)
         || !(pool.hasAlert(NetworkAlert.Kind.ISOLATION_HOLD_DOWN)
-            || pool.hasAlert(NetworkAlert.Kind.CHECKPOINTS_FAILING))) {
+            || pool.hasAlert(NetworkAlert.Kind.CHECKPOINTS_FAILING)
+            || pool.blockers().stream()
+                .anyMatch(
+                    blocker ->
+                        blocker.kind() == PromotionBlocker.Kind.HOLD_DOWN
+                            && blocker.server().isEmpty()))) {
       conditions.add(
           new Condition(
               new Topic(
@@ -560,7 +575,7 @@ final class NotificationPlanner {
                   Event.ISOLATED,
                   Optional.of(name),
                   senderSites,
-                  "mpp list checkpoint --at " + site),
+                  commands.render(mpp("list checkpoint").at(site))),
               headline(name, faults, FaultCode.SITE_ISOLATED),
               name + ": " + site + " is no longer isolated"));
     }
@@ -573,7 +588,7 @@ final class NotificationPlanner {
                   Event.ADDRESS_FAILING,
                   Optional.of(name),
                   senderSites,
-                  "mpp status"),
+                  commands.render(mpp("status"))),
               headline(name, faults, FaultCode.ADDRESS_FAILING),
               name + ": " + site + "'s service address is no longer failing"));
     }
@@ -583,8 +598,7 @@ final class NotificationPlanner {
   /**
    * Describes the first fault with this code with its remedy, or returns empty if there is none.
    */
-  private static Optional<String> headline(
-      ServiceName service, List<Fault> faults, FaultCode code) {
+  private Optional<String> headline(ServiceName service, List<Fault> faults, FaultCode code) {
     return faults.stream()
         .filter(fault -> fault.code() == code)
         .findFirst()
@@ -594,7 +608,7 @@ final class NotificationPlanner {
                     + ": "
                     + fault.describe(OptionalLong.empty())
                     + " -> "
-                    + fault.remoteRemedy());
+                    + commands.toLine(fault.remedy()));
   }
 
   /** Needs no quorum. Returns empty if this site cannot tell whether failsafe mode is running. */
@@ -617,11 +631,18 @@ final class NotificationPlanner {
     boolean relevant = running || service.entry().failsafe().isPresent();
     String verdict =
         relevant
-            ? VerdictEvaluator.evaluate(snapshot, service, outageHistory, nowNanos).toSingleLine()
+            ? VerdictEvaluator.evaluate(snapshot, service, outageHistory, nowNanos)
+                .forNotification()
+                .toSingleLine()
             : "";
     return Optional.of(
         new Condition(
-            new Topic(subject, Event.FAILSAFE, Optional.of(name), senderSites, "mpp status"),
+            new Topic(
+                subject,
+                Event.FAILSAFE,
+                Optional.of(name),
+                senderSites,
+                commands.render(mpp("status"))),
             running ? Optional.of(name + " is DEGRADED: " + verdict) : Optional.empty(),
             name + " is no longer running in failsafe mode" + (relevant ? ": " + verdict : "")));
   }
@@ -630,7 +651,7 @@ final class NotificationPlanner {
     ServiceName name = service.name();
     String losses =
         snapshot.possibleLosses(service).stream()
-            .map(report -> report.describe() + " -> " + report.remedy())
+            .map(report -> report.describe() + " -> " + commands.toLine(report.remedy()))
             .collect(Collectors.joining("; "));
     List<SiteId> senderSites =
         service
@@ -644,7 +665,7 @@ final class NotificationPlanner {
             Event.DATA_LOSS,
             Optional.of(name),
             senderSites,
-            "mpp journal --kind data-loss"),
+            commands.render(mpp("journal --kind data-loss").at(senderSites.getFirst()))),
         losses.isEmpty()
             ? Optional.empty()
             : Optional.of(name + ": correction of the failover report: " + losses),
@@ -653,7 +674,9 @@ final class NotificationPlanner {
 
   /** Returns a resolved condition that closes incidents from before the service was released. */
   private Condition resolvedAsUnmanaged(ServiceName name, String subject, Event event) {
-    var topic = new Topic(subject + name, event, Optional.of(name), sites.get(), "mpp status");
+    var topic =
+        new Topic(
+            subject + name, event, Optional.of(name), sites.get(), commands.render(mpp("status")));
     return new Condition(topic, Optional.empty(), name + " is no longer managed by MPP");
   }
 
@@ -675,7 +698,7 @@ final class NotificationPlanner {
                   Event.SERVER_FAILED,
                   Optional.of(service.name()),
                   sites.get(),
-                  "mpp status");
+                  commands.render(mpp("status")));
           result.add(
               new Condition(
                   topic, Optional.empty(), server + " was removed from " + service.name()));
@@ -718,10 +741,12 @@ final class NotificationPlanner {
                 Event.DOWN,
                 Optional.of(name),
                 senderSites,
-                "mpp ready --blockers " + name,
+                commands.render(mpp("ready --blockers", name)),
                 verdict.code()),
-            down ? Optional.of(name + downPrefix + verdict.toSingleLine()) : Optional.empty(),
-            name + " is no longer DOWN: " + verdict.toSingleLine());
+            down
+                ? Optional.of(name + downPrefix + verdict.forNotification().toSingleLine())
+                : Optional.empty(),
+            name + " is no longer DOWN: " + verdict.forNotification().toSingleLine());
     if (down || service.activeSite(nowNanos).isEmpty()) {
       return List.of(writable);
     }
@@ -736,7 +761,7 @@ final class NotificationPlanner {
                         Event.NOT_READY,
                         Optional.of(name),
                         senderSites,
-                        "mpp ready " + name),
+                        commands.render(mpp("ready", name))),
                     blockers.isEmpty()
                         ? Optional.empty()
                         : Optional.of(name + " fails a readiness check: " + blockers),
@@ -751,7 +776,7 @@ final class NotificationPlanner {
                   Event.NO_FAILOVER_TARGET,
                   Optional.of(name),
                   senderSites,
-                  "mpp ready " + name),
+                  commands.render(mpp("ready", name))),
               Optional.of(name + " cannot fail over: " + verdict.describeFailoverProblem())
                   .filter(_ -> failover.isUnprotected()),
               name + " can fail over again"));
@@ -765,10 +790,12 @@ final class NotificationPlanner {
                   Event.SINGLE_COPY,
                   Optional.of(name),
                   senderSites,
-                  "mpp status"),
+                  commands.render(mpp("status"))),
               singleCopy == SingleCopyCondition.NEEDS_OPERATOR
                   ? Optional.of(
-                      name + " has only one copy and needs an operator: " + verdict.toSingleLine())
+                      name
+                          + " has only one copy and needs an operator: "
+                          + verdict.forNotification().toSingleLine())
                   : Optional.empty(),
               name + " no longer waits for an operator with only one copy"));
     }
@@ -810,7 +837,7 @@ final class NotificationPlanner {
             Event.SERVER_FAILED,
             Optional.of(name),
             senderSites,
-            "mpp status --all",
+            commands.render(mpp("status --all")),
             serverFault.map(Fault::code)),
         serverFault.map(
             fault ->
@@ -818,11 +845,12 @@ final class NotificationPlanner {
                     + ": "
                     + fault.describe(outageHistory.faultDurationMillis(name, fault, nowNanos))
                     + " -> "
-                    + inspections
-                        .findProfile(site, name, serverView.address())
-                        .map(ServerProfile::reseedAdvice)
-                        .orElse(ReseedAdvice.NONE)
-                        .complete(fault.remoteRemedy())),
+                    + commands.toLine(
+                        inspections
+                            .findProfile(site, name, serverView.address())
+                            .map(ServerProfile::reseedAdvice)
+                            .orElse(ReseedAdvice.NONE)
+                            .complete(fault.remedy()))),
         "%s at %s has recovered (%s)".formatted(serverView.address(), site, name),
         serverFault
             .flatMap(_ -> snapshot.findService(name))

@@ -6,6 +6,7 @@ import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.OperatorResult;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.readiness.StandbyReadiness;
@@ -272,7 +273,7 @@ public final class Notifier extends PeriodicWorker {
 
   private void announceDrill(NotificationSender sender, NotificationMessage drill) {
     switch (sendOnce(sender, drill)) {
-      case OperatorResult.Refused(String reason, String remedy) ->
+      case OperatorResult.Refused(String reason, Remedy remedy) ->
           journal(
               sender.target(),
               "NOT DELIVERED",

@@ -1,8 +1,12 @@
 package dev.mpp.node.probe;
 
+import static dev.mpp.core.model.MppCommand.mpp;
+
 import dev.mpp.checkpoints.ProbeAccount;
+import dev.mpp.core.model.FaultCode;
+import dev.mpp.core.model.Problem;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.ServiceKind;
-import dev.mpp.core.reachability.AddressHealth.Suspension;
 import dev.mpp.core.readiness.ServerProfile;
 import java.util.List;
 import java.util.Optional;
@@ -14,7 +18,7 @@ import java.util.Optional;
  * @param usesAccount whether the probes log in as {@link ProbeAccount}
  * @param suspension why the probes must not run
  */
-record ProbeLoginMode(boolean usesAccount, Optional<Suspension> suspension) {
+record ProbeLoginMode(boolean usesAccount, Optional<Problem> suspension) {
   /**
    * Selects the mode in which no server delays a login.
    *
@@ -23,7 +27,8 @@ record ProbeLoginMode(boolean usesAccount, Optional<Suspension> suspension) {
   static ProbeLoginMode select(ServiceKind kind, List<ServerProfile> servers) {
     // Galera members are not inspected. They run MariaDB, which does not delay logins.
     if (servers.isEmpty() && kind.usesBinlogReplication()) {
-      return suspended("no server has been inspected yet", "check the servers with mpp status");
+      return suspended(
+          "no server has been inspected yet", Remedy.of("check the servers:", mpp("status")));
     }
     List<ServerProfile> delaying =
         servers.stream().filter(ServerProfile::delaysFailedLogins).toList();
@@ -35,11 +40,12 @@ record ProbeLoginMode(boolean usesAccount, Optional<Suspension> suspension) {
                 suspended(
                     "%s has connection_control, but no usable account %s"
                         .formatted(server.address(), ProbeAccount.USER),
-                    "mpp mysql prepare --all"))
+                    Remedy.of(mpp("mysql prepare --all"))))
         .orElse(new ProbeLoginMode(!delaying.isEmpty(), Optional.empty()));
   }
 
-  private static ProbeLoginMode suspended(String reason, String remedy) {
-    return new ProbeLoginMode(false, Optional.of(new Suspension(reason, remedy)));
+  private static ProbeLoginMode suspended(String reason, Remedy remedy) {
+    return new ProbeLoginMode(
+        false, Optional.of(new Problem(FaultCode.NEEDS_ATTENTION, reason, remedy)));
   }
 }

@@ -1,14 +1,18 @@
 package dev.mpp.node.probe;
 
+import static dev.mpp.core.model.MppCommand.mpp;
+
 import dev.mpp.checkpoints.ProbeAccount;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.AddressObservation;
+import dev.mpp.core.model.FaultCode;
+import dev.mpp.core.model.Problem;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.ServerView;
-import dev.mpp.core.reachability.AddressHealth.Suspension;
 import dev.mpp.core.reachability.AddressProbeResult;
 import dev.mpp.core.reachability.AddressProbeResult.ExpectedRoute;
 import dev.mpp.core.readiness.ServerProfile;
@@ -64,7 +68,7 @@ public final class ServiceAddressProber extends PeriodicWorker {
           targets.stream().map(target -> new ScheduledProbe(target, mode.usesAccount())).toList();
     }
 
-    Optional<Suspension> findSuspension() {
+    Optional<Problem> findSuspension() {
       return mode.suspension()
           .or(
               () ->
@@ -73,12 +77,15 @@ public final class ServiceAddressProber extends PeriodicWorker {
                       .findFirst()
                       .map(
                           each ->
-                              new Suspension(
+                              new Problem(
+                                  FaultCode.NEEDS_ATTENTION,
                                   "a server behind "
                                       + each.host
                                       + " rejects and delays their logins",
-                                  "run mpp mysql prepare --all, and let %s log in from the load balancer"
-                                      .formatted(ProbeAccount.USER))));
+                                  Remedy.of("run", mpp("mysql prepare --all"))
+                                      .then(
+                                          "let %s log in from the load balancer"
+                                              .formatted(ProbeAccount.USER)))));
     }
 
     void close() {
@@ -177,7 +184,7 @@ public final class ServiceAddressProber extends PeriodicWorker {
    * @return whether the probes are suspended
    */
   private boolean postSuspension(ServiceName service, ProbedService probed) {
-    Optional<Suspension> suspension = probed.findSuspension();
+    Optional<Problem> suspension = probed.findSuspension();
     if (probed.posted == null || !probed.posted.suspension().equals(suspension)) {
       probed.scheduled.forEach(scheduled -> scheduled.running = null);
       probed.posted =

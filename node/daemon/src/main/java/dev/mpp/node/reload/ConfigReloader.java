@@ -137,7 +137,9 @@ public final class ConfigReloader implements ConfigControl {
       List<ConfigChange> immediate = filterByRestart(changes, false);
       if (dryRun || !immediate.isEmpty()) {
         applyConfig(next, immediate, dryRun)
-            .forEach(refusal -> reply.addProblems(finding("", refusal.reason(), refusal.remedy())));
+            .forEach(
+                refusal ->
+                    reply.addProblems(finding("", refusal.reason(), refusal.remedy().toString())));
       }
       reply.addAllChanges(reply.getProblemsCount() == 0 ? changes : List.of());
     } catch (ConfigException e) {

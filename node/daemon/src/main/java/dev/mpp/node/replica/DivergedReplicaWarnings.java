@@ -1,9 +1,12 @@
 package dev.mpp.node.replica;
 
+import static dev.mpp.core.model.MppCommand.mpp;
+
 import dev.mpp.core.diagnosis.NodeWarning;
 import dev.mpp.core.event.AppendJournalBuilder;
 import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.model.FaultCode;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.text.PlainText;
@@ -83,10 +86,12 @@ public final class DivergedReplicaWarnings {
                 new NodeWarning(
                     FaultCode.EXTERNAL_REPLICA_DIVERGED,
                     finding.getKey(),
-                    ("external replica %s %s, so its rows may differ from the ACTIVE server's;"
-                            + " reload or compare its data, then run mpp recover %1$s --reseeded at"
-                            + " site %s")
-                        .formatted(finding.getKey(), finding.getValue(), node.config().site())))
+                    "external replica %s %s, so its rows may differ from the ACTIVE server's"
+                        .formatted(finding.getKey(), finding.getValue()),
+                    Remedy.of(
+                        "reload or compare its data, then run",
+                        mpp("recover", finding.getKey(), "--reseeded")
+                            .onHostOf(node.config().site()))))
         .toList();
   }
 

@@ -105,7 +105,7 @@ final class PendingComparisons {
             .requestedBy("MPP")
             .reason(
                 "its rows differ after a rejoin: "
-                    + ConsistencyRisk.REVERT_MISMATCH.remedyFor(target.server()))
+                    + ConsistencyRisk.REVERT_MISMATCH.remedy().forServer(target.server()))
             .build());
   }
 }

@@ -2,6 +2,7 @@ package dev.mpp.node.replica;
 
 import dev.mpp.core.diagnosis.NodeWarning;
 import dev.mpp.core.model.FaultCode;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.ReseedAdvice;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.SiteId;
@@ -38,18 +39,15 @@ record RejoinProblem(NodeWarning warning, boolean isFinal) {
         String message =
             "%s cannot rejoin automatically: %s".formatted(server, failure.getMessage());
         // The description of outside transactions has its own remedies.
-        String remedy = isFinal ? "; " + code.remedyFor(site, server) : "";
+        Remedy remedy = isFinal ? advice.complete(code.remedyFor(site, server)) : Remedy.NONE;
         return new RejoinProblem(
-            new NodeWarning(code, server.toString(), advice.complete(message + remedy)), isFinal);
+            new NodeWarning(code, server.toString(), message, remedy), isFinal);
       }
     }
     return retried(
         server,
-        "automatic rejoin of %s failed: %s; MPP retries: %s"
-            .formatted(
-                server,
-                failure.getMessage(),
-                FaultCode.AUTO_REJOIN_FAILED.remedyFor(site, server)));
+        "automatic rejoin of %s failed: %s; MPP retries".formatted(server, failure.getMessage()),
+        advice.complete(FaultCode.AUTO_REJOIN_FAILED.remedyFor(site, server)));
   }
 
   /** The server's rows are reverted, but other servers keep it from replicating. */
@@ -57,12 +55,13 @@ record RejoinProblem(NodeWarning warning, boolean isFinal) {
     return retried(
         server,
         "automatic rejoin of %s waits for %s, which may have the same errant transactions"
-            .formatted(server, others));
+            .formatted(server, others),
+        Remedy.NONE);
   }
 
-  private static RejoinProblem retried(ServerAddress server, String message) {
+  private static RejoinProblem retried(ServerAddress server, String message, Remedy remedy) {
     return new RejoinProblem(
-        new NodeWarning(FaultCode.AUTO_REJOIN_FAILED, server.toString(), message), false);
+        new NodeWarning(FaultCode.AUTO_REJOIN_FAILED, server.toString(), message, remedy), false);
   }
 
   boolean needsOperator() {

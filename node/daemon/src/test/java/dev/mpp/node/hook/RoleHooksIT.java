@@ -95,8 +95,7 @@ class RoleHooksIT {
               new NodeWarning(
                   FaultCode.HOOK_FAILED,
                   "mysql.eraser.com",
-                  "mysql.eraser.com: the hook /bin/sh failed at site1 (mpp journal --kind"
-                      + " hook): run it manually, then run mpp reload at that site to clear this warning")),
+                  "mysql.eraser.com: the hook /bin/sh failed at site1 -> read its output: mpp journal --kind hook --at site1; run it manually, then clear this warning: mpp reload --at site1")),
           hooks.warnings());
       hooks.configure(List.of());
       assertEquals(List.of(), hooks.warnings());

@@ -22,6 +22,7 @@ import dev.mpp.core.model.LossReport;
 import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.RelayLogId;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServiceName;
@@ -575,7 +576,7 @@ class NotificationPlannerTest {
   }
 
   private void reportAtA(NetworkAlert.Kind kind) {
-    alertsOfA = List.of(new NetworkAlert(kind, "detail", "remedy"));
+    alertsOfA = List.of(new NetworkAlert(kind, "detail", Remedy.of("remedy")));
     advanceSeconds(30);
   }
 

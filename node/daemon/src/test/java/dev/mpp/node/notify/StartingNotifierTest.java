@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.model.NetworkAlert;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.readiness.StandbyReadiness;
 import dev.mpp.node.config.NotifyConfig;
 import dev.mpp.view.snapshot.NodeSnapshot;
@@ -41,7 +42,8 @@ final class StartingNotifierTest {
         base.peers().stream()
             .map(p -> new Peer(p.site(), p.witness(), false, Long.MIN_VALUE, -1, Optional.empty()))
             .toList();
-    var alerts = List.of(new NetworkAlert(NetworkAlert.Kind.ISOLATED, "detail", "remedy"));
+    var alerts =
+        List.of(new NetworkAlert(NetworkAlert.Kind.ISOLATED, "detail", Remedy.of("remedy")));
     var view = SnapshotFixtures.withPoolChanges(base.localView(), pool -> pool.withAlerts(alerts));
     return base.withPeers(peers).withLocalView(view).withStartedAtNanos(OptionalLong.of(NOW_NANOS));
   }

@@ -2,6 +2,7 @@ package dev.mpp.node.mysql;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.mpp.core.model.Problem;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.statements.OutsideChannelRules;
 import dev.mpp.node.mysql.statements.ReplicationChannel;
@@ -30,7 +31,7 @@ class MariaDbOutsideChannelIT extends OutsideChannelContract {
     try (ServerSession session = ServerSession.open(db.address(), MANAGER, DEFAULT_TIMEOUT)) {
       return session
           .query(connection -> OutsideChannelRules.check(connection, channel, Set.of(db.address())))
-          .map(OutsideChannelRules.Rejection::reason)
+          .map(Problem::description)
           .orElse("");
     }
   }

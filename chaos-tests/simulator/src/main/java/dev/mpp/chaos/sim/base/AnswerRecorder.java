@@ -7,7 +7,6 @@ import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
-import dev.mpp.core.text.Clauses;
 import dev.mpp.view.routing.LoadBalancerCheck;
 import dev.mpp.view.routing.Routing;
 import dev.mpp.view.routing.RoutingResolver;
@@ -136,8 +135,10 @@ final class AnswerRecorder {
         verdict.failover().state(), verdict.failover().targets(), verdict.failover().description());
     write(verdict.level(), verdict.code().map(FaultCode::externalName), verdict.durationMillis());
     write(
-        verdict.text().headline(), Clauses.join(verdict.text().details()), verdict.toSingleLine());
-    write(Clauses.join(verdict.dataRisks()), verdict.remedy());
+        verdict.text().headline(),
+        String.join("; ", verdict.text().details()),
+        verdict.toSingleLine());
+    write(String.join("; ", verdict.dataRisks()), verdict.remedy());
   }
 
   private void writeOutlook(NodeSnapshot snapshot, NodeSnapshot.Service service, long nowNanos) {

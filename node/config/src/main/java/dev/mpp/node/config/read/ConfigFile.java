@@ -35,6 +35,9 @@ public final class ConfigFile {
    */
   public static final String SITE_FILE = "site";
 
+  /** The file that commands read without {@code --config} and {@code MPP_CONFIG}. */
+  public static final String STANDARD_PATH = "/etc/mpp/mpp.yml";
+
   private ConfigFile() {}
 
   /**
@@ -42,7 +45,7 @@ public final class ConfigFile {
    */
   public static Path defaultPath() {
     String fromEnvironment = System.getenv().getOrDefault("MPP_CONFIG", "");
-    return Path.of(fromEnvironment.isEmpty() ? "/etc/mpp/mpp.yml" : fromEnvironment);
+    return Path.of(fromEnvironment.isEmpty() ? STANDARD_PATH : fromEnvironment);
   }
 
   /** A valid configuration and its warnings. */

@@ -1,8 +1,11 @@
 package dev.mpp.node.mysql.check;
 
+import static dev.mpp.core.model.MppCommand.mpp;
+
 import dev.mpp.core.check.CheckId;
 import dev.mpp.core.check.Finding;
 import dev.mpp.core.check.Finding.Fix;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.node.mysql.check.ServerCheck.Requirements;
 import dev.mpp.node.mysql.sql.Privileges;
 import dev.mpp.node.mysql.sql.StoredProcedures;
@@ -55,7 +58,7 @@ final class ApplicationEventCheck implements Check {
                   "these events would stop running after a failover, because %s: %s"
                       .formatted(
                           switchBlocker.get(), running.isEmpty() ? replicaDisabled : running),
-                  "mpp mysql prepare --all --switch-events")
+                  Remedy.of(mpp("mysql prepare --all --switch-events")))
               .withFix(Fix.PREPARE));
     } else if (readOnly && !running.isEmpty()) {
       context.add(

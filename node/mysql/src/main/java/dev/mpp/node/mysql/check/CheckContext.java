@@ -1,8 +1,11 @@
 package dev.mpp.node.mysql.check;
 
+import static dev.mpp.core.model.MppCommand.mpp;
+
 import dev.mpp.core.check.CheckId;
 import dev.mpp.core.check.Finding;
 import dev.mpp.core.check.Finding.Fix;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.node.mysql.sql.Privileges;
 import dev.mpp.node.mysql.sql.Rows;
@@ -27,10 +30,10 @@ record CheckContext(
     Optional<ServerInspector.Inspection> inspection,
     List<Finding> findings) {
   /** The remedy for problems that the prepare SQL fixes. */
-  static final String PREPARE_REMEDY = "mpp mysql prepare --all";
+  static final Remedy PREPARE_REMEDY = Remedy.of(mpp("mysql prepare --all"));
 
   /** The remedy for a check that needs more privileges than MPP's account has. */
-  static final String ADMIN_REMEDY = "mpp mysql check --admin USER";
+  static final Remedy ADMIN_REMEDY = Remedy.of(mpp("mysql check --admin USER"));
 
   CheckContext(ServerSession server) {
     this(server, Optional.empty(), new ArrayList<>());

@@ -1,8 +1,11 @@
 package dev.mpp.node.mysql.check;
 
+import static dev.mpp.core.model.MppCommand.mpp;
+
 import dev.mpp.core.check.CheckId;
 import dev.mpp.core.check.Finding;
 import dev.mpp.core.model.PollFailure;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.node.mysql.check.ServerCheck.Requirements;
 import dev.mpp.node.mysql.sql.PrepareSql;
 import dev.mpp.node.mysql.sql.Privileges;
@@ -52,7 +55,7 @@ final class InstalledSchemaCheck implements Check {
               Finding.error(
                   MPP_SCHEMA_VERSION,
                   version.describe(),
-                  "mpp mysql prepare --all, on a host that has the new release"));
+                  CheckContext.PREPARE_REMEDY.withPrefix("on a host that has the new release,")));
       case CURRENT -> verifyObjects(context, requirements);
       case NEWER ->
           context.add(
@@ -80,7 +83,7 @@ final class InstalledSchemaCheck implements Check {
         Finding.error(
             CheckId.MPP_SCHEMA,
             "the mpp schema is incomplete: " + problem,
-            "mpp mysql prepare " + context.address()));
+            Remedy.of(mpp("mysql prepare", context.address()))));
   }
 
   /**

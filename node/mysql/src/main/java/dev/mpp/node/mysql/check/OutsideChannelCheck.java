@@ -41,7 +41,9 @@ final class OutsideChannelCheck implements Check {
       }
       context.add(
           OutsideChannelRules.check(context.connection(), channel, requirements.servers())
-              .map(r -> Finding.error(id(), "channel " + channel + " " + r.reason(), r.remedy()))
+              .map(
+                  r ->
+                      Finding.error(id(), "channel " + channel + " " + r.description(), r.remedy()))
               .orElse(Finding.passed(id(), "channel " + channel + " can follow the ACTIVE role")));
     }
   }

@@ -1,6 +1,9 @@
 package dev.mpp.node.mysql.check;
 
+import static dev.mpp.core.model.MppCommand.mpp;
+
 import dev.mpp.core.check.Finding;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.readiness.ChannelOptions;
 import dev.mpp.core.readiness.ServerProfile;
@@ -187,7 +190,7 @@ public final class ServerInspector {
           Finding.notChecked(
               check.id(),
               "this check could not run: " + failure.getMessage(),
-              "mpp mysql check " + session.address() + " --admin USER"));
+              Remedy.of(mpp("mysql check", session.address(), "--admin", "USER"))));
     }
   }
 }

@@ -235,7 +235,7 @@ final class OutsideChannelSwitcher {
           "{}: stopped the outside channel {}, which {}",
           context.options.address(),
           channel,
-          rejection.get().reason());
+          rejection.get().description());
     }
     return rejection.isEmpty();
   }

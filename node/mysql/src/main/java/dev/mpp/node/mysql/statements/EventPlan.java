@@ -1,5 +1,8 @@
 package dev.mpp.node.mysql.statements;
 
+import dev.mpp.core.model.FaultCode;
+import dev.mpp.core.model.Problem;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.node.mysql.statements.ApplicationEvent.Status;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -54,9 +57,6 @@ public final class EventPlan {
     /** Neither enabled nor marked until the outside channels have connected. */
     UNDECIDED
   }
-
-  /** A problem that only an operator can solve. */
-  public record Conflict(String description, String remedy) {}
 
   private enum Origin {
     SERVICE,
@@ -174,12 +174,12 @@ public final class EventPlan {
   }
 
   /** Returns why some events do not run as they should, although MPP has nothing to switch. */
-  public Optional<Conflict> findConflict() {
+  public Optional<Problem> findConflict() {
     List<ApplicationEvent> runningTwice =
         inventory.events().stream().filter(this::isRunningTwice).toList();
     if (!runningTwice.isEmpty()) {
       return Optional.of(
-          new Conflict(
+          toConflict(
               "these events came from an outside source, but are enabled on the ACTIVE server: "
                   + formatNames(runningTwice),
               "run ALTER EVENT on the ACTIVE server with binary logging, with DISABLE if the source"
@@ -194,10 +194,14 @@ public final class EventPlan {
         .findFirst()
         .map(
             event ->
-                new Conflict(
+                toConflict(
                     "an enabled and a disabled event are both called %s, so neither would run after a failover"
                         .formatted(event.name()),
                     "rename one of them"));
+  }
+
+  private static Problem toConflict(String description, String remedy) {
+    return new Problem(FaultCode.READINESS_CHECK_FAILED, description, Remedy.of(remedy));
   }
 
   /**

@@ -1,6 +1,9 @@
 package dev.mpp.node.mysql.statements;
 
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.model.Problem;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.node.mysql.sql.Rows;
 import java.sql.Connection;
@@ -26,13 +29,6 @@ public final class OutsideChannelRules {
 
   private OutsideChannelRules() {}
 
-  /**
-   * Why a channel is unsafe.
-   *
-   * @param reason the rest of a sentence that names the channel
-   */
-  public record Rejection(String reason, String remedy) {}
-
   /** Finds a channel by its name, whose case both flavors ignore. */
   public static Optional<ReplicationChannel> find(List<ReplicationChannel> channels, String name) {
     return channels.stream().filter(channel -> channel.name().equalsIgnoreCase(name)).findFirst();
@@ -42,8 +38,9 @@ public final class OutsideChannelRules {
    * Returns why the channel must not run on this server, or empty if it may.
    *
    * @param members the servers of the service
+   * @return a problem whose description is the rest of a sentence that names the channel
    */
-  public static Optional<Rejection> check(
+  public static Optional<Problem> check(
       Connection connection, ReplicationChannel channel, Set<ServerAddress> members)
       throws SQLException {
     Dialect dialect = Dialect.of(channel.mariaDb());
@@ -114,7 +111,7 @@ public final class OutsideChannelRules {
         .anyMatch(gtid -> newest.contains(gtid) || !executed.contains(GtidSet.parse(gtid)));
   }
 
-  private static Optional<Rejection> reject(String reason, String remedy) {
-    return Optional.of(new Rejection(reason, remedy));
+  private static Optional<Problem> reject(String reason, String remedy) {
+    return Optional.of(new Problem(FaultCode.READINESS_CHECK_FAILED, reason, Remedy.of(remedy)));
   }
 }

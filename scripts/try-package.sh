@@ -185,7 +185,7 @@ test_package_lifecycle() {
   check "the router keeps the files of the first version" has_intact_files "$(router_pid)"
   inside systemctl restart mpp-router
   inside systemctl stop mpp mpp-site2 mpp-witness
-  rm -r "$root"/etc/mpp-* "$root"/etc/systemd/system/{mpp-*.service,db[12].service.d}
+  rm -r "$root"/etc/mpp-{site2,witness} "$root"/etc/systemd/system/{mpp-{site2,witness}.service,db[12].service.d}
   check "the node exits cleanly" has_unit_property Result success
   check "the node distinguishes a stop from a restart" prints "systemd is stopping the unit" inside journalctl -u mpp
   check "MariaDB's disabled socket is active" start_disabled_socket

@@ -37,7 +37,7 @@ test_router() {
     inside mpp router install --service crm.example.com --nodes 127.0.9.1 --allow 127.0.9.1
   cp "${root:?}/etc/mpp-router/router.yml" "${work:?}/router.yml"
   check "a port that only root can open is refused" prints "the previous files are restored" \
-    inside mpp router install --metrics-port 81
+    inside mpp router install --service db.example.com --metrics-port 81
   check "the file is as before" cmp "$root/etc/mpp-router/router.yml" "$work/router.yml"
   check "the client is still connected" has_router_session "$pid"
 

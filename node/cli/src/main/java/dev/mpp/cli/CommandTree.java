@@ -345,15 +345,8 @@ public final class CommandTree {
    */
   private static void addConfigOption(CommandLine command) {
     CommandSpec spec = command.getCommandSpec();
-    if (spec.findOption("--config") == null) {
-      spec.addOption(
-          OptionSpec.builder("--config")
-              .type(Path.class)
-              .paramLabel("FILE")
-              .description(
-                  "Find the local node through this file (default: MPP_CONFIG, then /etc/mpp/mpp.yml). Give it after the command.")
-              .hidden(command.getParent() != null)
-              .build());
+    if (command.getSubcommands().isEmpty() && spec.findOption("--config") == null) {
+      spec.addOption(OptionSpec.builder("--config").type(Path.class).hidden(true).build());
     }
     command.getSubcommands().values().forEach(CommandTree::addConfigOption);
   }

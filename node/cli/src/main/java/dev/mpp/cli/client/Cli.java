@@ -30,6 +30,7 @@ import picocli.CommandLine.Spec;
         """
 
         A command contacts the node on this host, or the node of the site that it concerns.
+        To find that node through a file other than /etc/mpp/mpp.yml, end with --config FILE.
         To save node addresses and certificates, see mpp config context.
         Exit status: 0 success, 1 refused, 2 usage error, 3 no node reachable or no reply.
 
@@ -101,7 +102,7 @@ public final class Cli implements Runnable {
   }
 
   /** Returns the running subcommand's {@code --config} file, or the default file. */
-  private Path configFile() {
+  Path configFile() {
     var parsed = spec == null ? null : spec.commandLine().getParseResult();
     for (; parsed != null; parsed = parsed.subcommand()) {
       Object value = parsed.matchedOptionValue("--config", null);

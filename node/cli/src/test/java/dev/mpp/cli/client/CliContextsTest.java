@@ -6,7 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.cli.CliResult;
 import dev.mpp.cli.CliRunner;
+import dev.mpp.cli.Main;
 import dev.mpp.cli.OperatorServerFixture;
+import dev.mpp.cli.terminal.Terminal;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
@@ -77,6 +79,15 @@ final class CliContextsTest {
     assertEquals(
         Path.of(System.getenv().getOrDefault("HOME", System.getProperty("user.home")), "x"),
         CliContexts.read(file).getByName("shop").tls().orElseThrow());
+  }
+
+  @Test
+  void commandWithoutOwnConfigOptionLooksForItsNodeInThatFile() {
+    Path file = dir.resolve("mpp.yml");
+    String[] args = {"server", "unset", "db:3306", "--config", file.toString()};
+    var root = Main.commandLine(Terminal.system(), args);
+    root.parseArgs(args);
+    assertEquals(file, root.<Cli>getCommand().configFile());
   }
 
   @Test

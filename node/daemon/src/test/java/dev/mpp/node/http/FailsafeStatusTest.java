@@ -56,12 +56,13 @@ final class FailsafeStatusTest {
 
   @Test
   void namesWriterReplicaAndTakeover() {
-    var waiting = new PromotionBlocker(PromotionBlocker.Kind.LEASE_HELD, "in 42 s", "");
+    var waiting =
+        new PromotionBlocker(PromotionBlocker.Kind.LEASE_HELD, "site2 takes over in 42 s", "");
     var standby =
         withPoolChanges(standbySite(RUNNING), pool -> pool.withBlockers(List.of(waiting)));
     assertEquals(
         "running in failsafe mode: writable at site1 (10.1.0.1); cannot reach site1; writes stop if"
-            + " the replica 10.2.0.1:3306 or its replication link fails; site2 reports: in 42 s ->"
+            + " the replica 10.2.0.1:3306 or its replication link fails; site2 takes over in 42 s ->"
             + " start MPP or restore its network connection at site1",
         verdict(expired(witness(), standby)).toSingleLine());
     assertTrue(

@@ -39,12 +39,12 @@ public enum PromotionPurpose {
   private static final Set<Kind> TRANSIENT =
       EnumSet.of(Kind.LEASE_HELD, Kind.OUTRANKED, Kind.AWAITING_PEER_VIEWS, Kind.OBSERVED);
 
-  private static final Set<Kind> WITHOUT_STANDBY =
-      EnumSet.of(Kind.LEASE_HELD, Kind.NO_CANDIDATE, Kind.SERVER_INELIGIBLE);
+  /** Blockers that end when a recovered server without blockers becomes STANDBY. */
+  private static final Set<Kind> ENDED_BY_RECOVERY =
+      EnumSet.of(Kind.NO_CANDIDATE, Kind.SERVER_INELIGIBLE, Kind.RELAY_LOG_AT_RISK);
 
   private static final Set<Kind> ENDED_BY_GIVE_BACK =
-      EnumSet.of(
-          Kind.LEASE_HELD, Kind.SWITCHOVER_IN_PROGRESS, Kind.NOT_IN_SYNC, Kind.RELAY_LOG_AT_RISK);
+      EnumSet.of(Kind.SWITCHOVER_IN_PROGRESS, Kind.NOT_IN_SYNC, Kind.RELAY_LOG_AT_RISK);
 
   List<PromotionBlocker> findBlockers(PoolView pool) {
     if (accepts(pool)) {
@@ -62,7 +62,7 @@ public enum PromotionPurpose {
       case OUTAGE -> pool.eligible() || pool.findHeldDownSuccessor().isPresent();
       case FORECAST ->
           OUTAGE.accepts(pool)
-              || (WITHOUT_STANDBY.containsAll(listKinds(pool))
+              || (ENDED_BY_RECOVERY.containsAll(listKinds(pool))
                   && pool.servers().stream()
                       .anyMatch(server -> server.blockers().filter(List::isEmpty).isPresent()));
       case SWITCHOVER ->

@@ -18,6 +18,7 @@ import dev.mpp.core.lease.ManagementState;
 import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.DataDeclaration;
 import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.model.LoginProbeResult;
 import dev.mpp.core.model.LossEvidence;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.PersistentServerState;
@@ -105,6 +106,19 @@ final class ObservedServiceTest {
         fixture.a.predictedActions().getLast().contains("became writable 30"),
         fixture.a.predictedActions()::toString);
     assertOnlyPassiveCommands(fixture);
+  }
+
+  @Test
+  void predictsNoFailoverToServerWithBlockingFact() {
+    ObserveModeFixture fixture = new ObserveModeFixture(true);
+    var refused = new LoginProbeResult(true, "raise max_user_connections");
+    fixture.b.server.changeFacts = facts -> facts.withVitals(facts.vitals().withLogin(refused));
+    fixture.run(5_000);
+    fixture.primary.pollFailure = Optional.of(PollFailure.REFUSED);
+    fixture.run(30_000);
+    String prediction = fixture.a.predictedActions().getLast();
+    assertTrue(prediction.contains(refused.problem()), prediction);
+    assertFalse(prediction.contains("a->b"), prediction);
   }
 
   @Test

@@ -50,25 +50,18 @@ public record FailoverTargets(NodeSnapshot snapshot) {
   public Optional<String> noTargetWarning(Set<SiteId> sitesInMaintenance) {
     Set<SiteId> dataSites = new TreeSet<>(snapshot.sites());
     dataSites.removeAll(witnesses());
-    List<SiteId> available =
-        dataSites.stream().filter(s -> !sitesInMaintenance.contains(s)).toList();
-    if (dataSites.size() < 2 || available.size() > 1) {
+    List<String> excluded =
+        dataSites.stream().filter(sitesInMaintenance::contains).map(SiteId::name).toList();
+    int available = dataSites.size() - excluded.size();
+    if (excluded.isEmpty() || dataSites.size() < 2 || available > 1) {
       return Optional.empty();
     }
-    String excludedNames =
-        String.join(
-            ", ",
-            dataSites.stream().filter(sitesInMaintenance::contains).map(SiteId::name).toList());
-    String prefix =
-        available.isEmpty()
-            ? "no site can be promoted: all are drained or in maintenance ("
-            : "no site to fail over to: only "
-                + available.getFirst()
-                + " is in service (drained or in maintenance: ";
     return Optional.of(
-        prefix
-            + excludedNames
-            + "); to return a site to service, run mpp site return "
-            + dataSites.stream().filter(sitesInMaintenance::contains).findFirst().orElseThrow());
+        "%s %s out of service, so %s; to undo that, run mpp site return %s"
+            .formatted(
+                String.join(" and ", excluded),
+                excluded.size() == 1 ? "is" : "are",
+                available == 0 ? "no site can be promoted" : "there is no site to fail over to",
+                excluded.getFirst()));
   }
 }

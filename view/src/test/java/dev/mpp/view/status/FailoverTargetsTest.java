@@ -34,7 +34,7 @@ final class FailoverTargetsTest {
   void warnsWhenOneOfTwoSitesIsDrained() {
     assertContains(
         warning("site2").orElseThrow(),
-        "only site1 is in service (drained or in maintenance: site2)");
+        "site2 is out of service, so there is no site to fail over to");
   }
 
   @Test

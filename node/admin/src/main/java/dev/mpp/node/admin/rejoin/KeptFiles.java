@@ -2,6 +2,7 @@ package dev.mpp.node.admin.rejoin;
 
 import dev.mpp.core.check.CheckId;
 import dev.mpp.core.check.Finding;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.text.ElapsedTime;
 import dev.mpp.node.admin.DiskReserve;
@@ -110,6 +111,7 @@ public record KeptFiles(Path dataDir) {
 
   private static Finding note(String description) {
     return Finding.passed(SAVED_FILES, description)
-        .withRemedy("MPP never deletes these files: remove them when you no longer need them");
+        .withRemedy(
+            Remedy.of("MPP never deletes these files: remove them when you no longer need them"));
   }
 }

@@ -2,6 +2,7 @@ package dev.mpp.node.admin.revert;
 
 import dev.mpp.core.check.CheckId;
 import dev.mpp.core.check.Finding;
+import dev.mpp.core.model.Remedy;
 import dev.mpp.node.admin.RevertRefusal;
 import dev.mpp.node.admin.RevertRefusal.Kind;
 import dev.mpp.node.mysql.check.ApplicationTable;
@@ -80,7 +81,8 @@ public record ReseedForecast(List<Finding> notes, Optional<String> logicalObstac
   private static Finding note(String description) {
     return Finding.passed(NEEDS_RESEED, description)
         .withRemedy(
-            "if a failover leaves such a change on the former ACTIVE server, that server needs a"
-                + " reseed instead of automatic rejoin (docs/how-to/rejoin-server.md#automatic-rejoin)");
+            Remedy.of(
+                "if a failover leaves such a change on the former ACTIVE server, that server needs a"
+                    + " reseed instead of automatic rejoin (docs/how-to/rejoin-server.md#automatic-rejoin)"));
   }
 }

@@ -45,21 +45,6 @@ public record PairMessage(
     commandResults = List.copyOf(commandResults);
   }
 
-  public PairMessage withUnacknowledgedServices(Set<ServiceName> services) {
-    return new PairMessage(
-        senderSite,
-        incarnation,
-        receiverIncarnation,
-        sequence,
-        replyRequested,
-        updates,
-        siteMaintenance,
-        ackedSequences,
-        services,
-        forwardedCommands,
-        commandResults);
-  }
-
   /**
    * A register version sent to the peer.
    *

@@ -1,4 +1,4 @@
-/** Formatting and sanitizing of text for display. The command line uses it too. */
+/** Formatting, sanitizing and hashing of text. The command line uses it too. */
 @NullMarked
 package dev.mpp.core.text;
 

@@ -39,31 +39,7 @@ public final class QueryHandler {
       Optional<ServerCookies> cookies,
       @Nullable ResponseLimiter limiter,
       @Nullable TransferZones transfers,
-      DnsCounters counters) {
-
-    /** Creates a context without identity, cookies, rate limits or transfers. */
-    public static SharedContext of(
-        Supplier<AnswerTable> table,
-        LongSupplier nanoClock,
-        LongSupplier unixSeconds,
-        DnsCounters counters) {
-      return new SharedContext(
-          table,
-          nanoClock,
-          unixSeconds,
-          DnsServerIdentity.NONE,
-          Optional.empty(),
-          null,
-          null,
-          counters);
-    }
-
-    /** Returns a copy that serves zone transfers. */
-    public SharedContext withTransfers(TransferZones zones) {
-      return new SharedContext(
-          table, nanoClock, unixSeconds, identity, cookies, limiter, zones, counters);
-    }
-  }
+      DnsCounters counters) {}
 
   private final SharedContext shared;
   private final DnsCounters counters;

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import dev.mpp.dns.FuzzTarget;
 import dev.mpp.dns.FuzzZones;
 import dev.mpp.dns.answer.DnsCounters;
+import dev.mpp.dns.answer.DnsServerIdentity;
 import dev.mpp.dns.answer.ResponseBuffer;
 import dev.mpp.dns.answer.Transport;
 import dev.mpp.dns.record.DnsWire;
@@ -13,6 +14,7 @@ import dev.mpp.dns.record.QuerySource;
 import dev.mpp.dns.zone.AnswerTable;
 import java.io.ByteArrayOutputStream;
 import java.util.Arrays;
+import java.util.Optional;
 
 /**
  * Fuzzes TCP message framing. The first input bytes select the chunk sizes and the rest is the
@@ -53,7 +55,16 @@ public final class TcpFuzz implements FuzzTarget {
   }
 
   private QueryHandler handler(DnsCounters counters) {
-    return new QueryHandler(QueryHandler.SharedContext.of(() -> table, () -> 0, () -> 0, counters));
+    return new QueryHandler(
+        new QueryHandler.SharedContext(
+            () -> table,
+            () -> 0,
+            () -> 0,
+            DnsServerIdentity.NONE,
+            Optional.empty(),
+            null,
+            null,
+            counters));
   }
 
   /** Answers each message separately and returns the concatenated, length-prefixed responses. */

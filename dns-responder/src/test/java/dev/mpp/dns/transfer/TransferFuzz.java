@@ -10,6 +10,7 @@ import dev.mpp.dns.FuzzTarget;
 import dev.mpp.dns.FuzzZones;
 import dev.mpp.dns.answer.DnsCounters;
 import dev.mpp.dns.answer.DnsResponseVerifier;
+import dev.mpp.dns.answer.DnsServerIdentity;
 import dev.mpp.dns.answer.Rcode;
 import dev.mpp.dns.answer.Transport;
 import dev.mpp.dns.answer.WireQuery;
@@ -25,6 +26,7 @@ import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.xbill.DNS.Message;
 import org.xbill.DNS.Record;
@@ -75,8 +77,15 @@ public final class TransferFuzz implements FuzzTarget {
   private final QuerySource client = new QuerySource();
   private final QueryHandler handler =
       new QueryHandler(
-          QueryHandler.SharedContext.of(() -> table, this::nowNanos, NOW::getEpochSecond, counters)
-              .withTransfers(zones));
+          new QueryHandler.SharedContext(
+              () -> table,
+              this::nowNanos,
+              NOW::getEpochSecond,
+              DnsServerIdentity.NONE,
+              Optional.empty(),
+              null,
+              zones,
+              counters));
   private final WireQuery query = new WireQuery();
   private long nowNanos;
 

@@ -10,6 +10,7 @@ import dev.mpp.dns.DnsQueryFixture;
 import dev.mpp.dns.ExampleZones;
 import dev.mpp.dns.LoopbackResponder;
 import dev.mpp.dns.answer.DnsCounters;
+import dev.mpp.dns.answer.DnsServerIdentity;
 import dev.mpp.dns.answer.Rcode;
 import dev.mpp.dns.answer.Transport;
 import dev.mpp.dns.record.DnsWire;
@@ -24,6 +25,7 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -227,8 +229,15 @@ class TsigTest extends ZoneTransferTestBase {
     byte[] wire = sign(query(), knownKey(0));
     QueryHandler handler =
         new QueryHandler(
-            QueryHandler.SharedContext.of(server.table::get, () -> 0, () -> 0, server.counters())
-                .withTransfers(zones));
+            new QueryHandler.SharedContext(
+                server.table::get,
+                () -> 0,
+                () -> 0,
+                DnsServerIdentity.NONE,
+                Optional.empty(),
+                null,
+                zones,
+                server.counters()));
     Random random = new Random(20_260_101);
     int tsigOffset = wire.length - 16 - 6 - 10 - 32 - 16 - 17;
     for (int i = 0; i < 20_000; i++) {

@@ -1,8 +1,6 @@
 package dev.mpp.access;
 
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
+import dev.mpp.core.text.Digests;
 import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.Base64;
@@ -48,16 +46,7 @@ public record AccessToken(String name, AccessRole role, Optional<Instant> expire
    * it.
    */
   public static String hashSecret(String secret) {
-    return HexFormat.of().formatHex(sha256(secret));
-  }
-
-  /** Returns the SHA-256 digest of the text's UTF-8 bytes. */
-  public static byte[] sha256(String text) {
-    try {
-      return MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8));
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java platform has SHA-256", e);
-    }
+    return HexFormat.of().formatHex(Digests.sha256(secret));
   }
 
   public boolean isValidAt(Instant now) {

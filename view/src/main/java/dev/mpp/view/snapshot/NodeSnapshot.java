@@ -395,15 +395,6 @@ public record NodeSnapshot(
     }
 
     /**
-     * Returns the service's addresses at a site.
-     *
-     * @throws NoSuchElementException if the service has no servers there
-     */
-    public SiteAddress addressAt(SiteId site) {
-      return findAddress(site).orElseThrow();
-    }
-
-    /**
      * Returns the service's addresses at a site. May be empty even for the lease holder, because
      * the lease store can name a site that the local mpp.yml lacks.
      */

@@ -57,11 +57,6 @@ public final class SnapshotAssembler {
   private final ActiveServerResolver activeServers = new ActiveServerResolver();
   private long firstSnapshotNanos = LeaseClock.NEVER;
 
-  /** Creates an assembler that knows nothing about the dead-man locks. */
-  public SnapshotAssembler(SiteController controller) {
-    this(controller, _ -> false);
-  }
-
   /**
    * Starts without a snapshot.
    *

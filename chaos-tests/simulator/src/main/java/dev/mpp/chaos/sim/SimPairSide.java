@@ -297,12 +297,27 @@ final class SimPairSide {
 
   // Outputs
 
+  private static PairMessage withoutUnacknowledgedServices(PairMessage message) {
+    return new PairMessage(
+        message.senderSite(),
+        message.incarnation(),
+        message.receiverIncarnation(),
+        message.sequence(),
+        message.replyRequested(),
+        message.updates(),
+        message.siteMaintenance(),
+        message.ackedSequences(),
+        Set.of(),
+        message.forwardedCommands(),
+        message.commandResults());
+  }
+
   private void perform(PairOutput output) {
     switch (output) {
       case PairOutput.Send s ->
           send(
               world.bugs.isEnabled(InjectedBug.PAIR_OVERLAPS)
-                  ? s.message().withUnacknowledgedServices(Set.of())
+                  ? withoutUnacknowledgedServices(s.message())
                   : s.message());
       case PairOutput.Persist p -> persist(p);
       case PairOutput.Applied a -> onApplied(a);

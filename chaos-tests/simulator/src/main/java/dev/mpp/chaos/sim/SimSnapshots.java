@@ -51,7 +51,7 @@ final class SimSnapshots {
       long seed,
       DecisionListener listener) {
     this.controller = controller;
-    this.assembler = new SnapshotAssembler(controller);
+    this.assembler = new SnapshotAssembler(controller, _ -> false);
     this.participation = participation;
     this.failoverSettings = failoverSettings;
     this.lease = Duration.ofNanos(settings.timing().durationNanos());

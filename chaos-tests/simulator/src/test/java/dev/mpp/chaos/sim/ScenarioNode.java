@@ -67,7 +67,7 @@ final class ScenarioNode {
 
     NodeProcess(SiteController controller, NodeProcess previous) {
       this.controller = controller;
-      assembler = new SnapshotAssembler(controller);
+      assembler = new SnapshotAssembler(controller, _ -> false);
       notifier =
           new SimNotifier(
               config,

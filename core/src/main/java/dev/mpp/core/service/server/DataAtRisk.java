@@ -4,8 +4,8 @@ import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.Transactions;
 import dev.mpp.core.model.WriteLoss;
 import dev.mpp.core.settings.RpoBound;
+import dev.mpp.core.text.ElapsedTime;
 import java.time.Instant;
-import java.util.Locale;
 import java.util.Optional;
 
 /**
@@ -147,7 +147,9 @@ public record DataAtRisk(
     String ageText =
         observationAgeNanos == UNKNOWN
             ? ""
-            : ", " + seconds(observationAgeNanos) + " before it could no longer accept writes";
+            : ", "
+                + ElapsedTime.formatNanosAsSeconds(observationAgeNanos)
+                + " before it could no longer accept writes";
     String lastSeenText =
         "(last seen at %s by its site's clock%s); any later commits are unknown"
             .formatted(Instant.ofEpochMilli(position.wallMillis()), ageText);
@@ -163,7 +165,7 @@ public record DataAtRisk(
   private String describeWindow() {
     return windowNanos == UNKNOWN
         ? "; they predate the recorded position history"
-        : "; committed within " + seconds(windowNanos);
+        : "; committed within " + ElapsedTime.formatNanosAsSeconds(windowNanos);
   }
 
   /**
@@ -196,11 +198,8 @@ public record DataAtRisk(
         ? "unknown"
         : missing.describeCount()
             + " seen, committed "
-            + (windowNanos == UNKNOWN ? "at an unknown time" : "within " + seconds(windowNanos));
-  }
-
-  /** Formats a duration as seconds with one decimal place and a unit. */
-  private static String seconds(long nanos) {
-    return String.format(Locale.ROOT, "%.1f s", nanos / 1e9);
+            + (windowNanos == UNKNOWN
+                ? "at an unknown time"
+                : "within " + ElapsedTime.formatNanosAsSeconds(windowNanos));
   }
 }

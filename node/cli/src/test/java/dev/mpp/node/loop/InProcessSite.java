@@ -157,7 +157,7 @@ public final class InProcessSite implements AutoCloseable {
     config =
         ConfigFile.load(Files.writeString(dir.resolve("mpp.yml"), text), Optional.empty()).config();
     store = NodeStore.open(config.dataDir(), new StoreFixtures.RecordingStoreListener());
-    node = new RunningNode(config);
+    node = new RunningNode(config, Optional.empty());
     Consumer<SiteEvent> post = node::post;
     List<InMemoryServer> allServers = new ArrayList<>();
     Map<ServerAddress, ServerPollTask> byAddress = new HashMap<>();

@@ -77,10 +77,6 @@ public final class DnsTables {
   private final TransferZoneEncoder transferEncoder;
   private final Optional<ZoneSigner> signer;
 
-  DnsTables(Settings settings) {
-    this(settings, Optional.empty());
-  }
-
   /**
    * Creates the builder for a zone.
    *

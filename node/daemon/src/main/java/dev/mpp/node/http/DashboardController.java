@@ -1,6 +1,6 @@
 package dev.mpp.node.http;
 
-import dev.mpp.access.AccessToken;
+import dev.mpp.core.text.Digests;
 import dev.mpp.node.http.login.HttpProblemException;
 import io.micronaut.context.annotation.Requires;
 import io.micronaut.http.HttpHeaders;
@@ -91,7 +91,7 @@ final class DashboardController {
           .contentType(MediaType.TEXT_HTML_TYPE);
     }
     String style = readChartLibrary("uPlot.min.css") + readResource("dashboard.css");
-    String hash = Base64.getEncoder().encodeToString(AccessToken.sha256(style));
+    String hash = Base64.getEncoder().encodeToString(Digests.sha256(style));
     return HttpResponse.ok(
             readResource("index.html").replace(STYLE_PLACEHOLDER, "<style>" + style + "</style>"))
         .header(HttpHeaders.CACHE_CONTROL, "no-cache")

@@ -108,11 +108,7 @@ public final class RunningNode {
   private volatile @Nullable LoopOutputDispatcher output;
   private volatile @Nullable NodeLoop loop;
 
-  public RunningNode(MppConfig initialConfig) {
-    this(initialConfig, Optional.empty());
-  }
-
-  /** Creates the context of a node that has read its configuration from a file. */
+  /** Creates the context of a node; {@code file} is where it has read its configuration, if any. */
   public RunningNode(MppConfig initialConfig, Optional<Path> file) {
     configFile =
         file.map(path -> path.toAbsolutePath().normalize().toString())

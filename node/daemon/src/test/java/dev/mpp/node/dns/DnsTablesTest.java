@@ -70,12 +70,12 @@ final class DnsTablesTest {
   /** The snapshot at site1 while site2 is ACTIVE. */
   private static final DnsSnapshotFixture REMOTE_ACTIVE = active(SITE2, 7).seenBy(SITE1);
 
-  private DnsTables tables = new DnsTables(SETTINGS);
+  private DnsTables tables = new DnsTables(SETTINGS, Optional.empty());
   private final AnswerTableCache cache = new AnswerTableCache();
   private final QuerySource client = new QuerySource();
 
   private void configure(Object... changes) {
-    tables = new DnsTables(with(SETTINGS, changes));
+    tables = new DnsTables(with(SETTINGS, changes), Optional.empty());
   }
 
   private void setClientAddress(String address) {

@@ -57,7 +57,7 @@ class SecondariesIT extends DnsPrimaryTestBase {
     for (int i = 0; i < hosts; i++) {
       text.append("h").append(i).append(" 300 A 192.0.2.").append(i).append('\n');
     }
-    return new DnsTables(settings(text.toString()));
+    return new DnsTables(settings(text.toString()), Optional.empty());
   }
 
   /** Runs an IXFR from the given serial, or an AXFR if the serial is negative. */

@@ -65,7 +65,7 @@ final class ServerProfileRegistryTest {
 
   @Test
   void exportsDifferencesUntilServiceIsRemoved() throws Exception {
-    RunningNode node = new RunningNode(config(SnapshotFixtures.SERVICE.name()));
+    RunningNode node = new RunningNode(config(SnapshotFixtures.SERVICE.name()), Optional.empty());
     ServerProfileRegistry registry = new ServerProfileRegistry(node);
     String line = "mpp_standby_differences{service=\"mysql.eraser.com\",site=\"site1\"} ";
     reportPlugins(registry, SnapshotFixtures.SITE1_PRIMARY, Map.of("ed25519", "AUTHENTICATION"));
@@ -83,7 +83,8 @@ final class ServerProfileRegistryTest {
   @Test
   void omitsIgnoredFindingsAndChangesThatMayStillBeReplicating() throws Exception {
     ServerProfileRegistry registry =
-        new ServerProfileRegistry(new RunningNode(config(SnapshotFixtures.SERVICE.name())));
+        new ServerProfileRegistry(
+            new RunningNode(config(SnapshotFixtures.SERVICE.name()), Optional.empty()));
     BiConsumer<ServerAddress, Map<String, String>> report =
         (server, schemas) ->
             registry.put(

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.github.shyiko.mysql.binlog.event.deserialization.ColumnType;
 import com.github.shyiko.mysql.binlog.event.deserialization.json.JsonFormatter;
+import dev.mpp.core.text.Digests;
 import dev.mpp.node.admin.binlog.BinaryJson;
 import java.io.IOException;
 import java.math.BigDecimal;
@@ -24,7 +25,7 @@ final class JsonDigest implements JsonFormatter {
 
   private static final String NUMBER_CHARACTERS = "0123456789+-.eE";
 
-  private final MessageDigest digest = RowFingerprints.newDigest();
+  private final MessageDigest digest = Digests.newDigest("SHA-256");
 
   private JsonDigest() {}
 

@@ -2,6 +2,7 @@ package dev.mpp.node.admin.revert;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import dev.mpp.core.text.Digests;
 import dev.mpp.node.admin.binlog.BinlogRowFormatter;
 import dev.mpp.node.admin.binlog.RowChange.Image;
 import dev.mpp.node.admin.table.TableDefinition;
@@ -15,7 +16,6 @@ import java.io.Serializable;
 import java.math.BigDecimal;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -35,7 +35,7 @@ final class RowFingerprints {
   private final List<Compared> compared = new ArrayList<>();
   private final String query;
   private final int maxRowBytes;
-  private final MessageDigest digest = newDigest();
+  private final MessageDigest digest = Digests.newDigest("SHA-256");
 
   /**
    * @param table has passed {@link RevertSafety#checkTable}
@@ -140,7 +140,7 @@ final class RowFingerprints {
    */
   static long sumOfQuery(Connection server, String sql, int maxRowBytes) throws SQLException {
     var sum = new AtomicLong();
-    MessageDigest digest = newDigest();
+    MessageDigest digest = Digests.newDigest("SHA-256");
     StreamedRows.query(
         server,
         sql,
@@ -162,13 +162,5 @@ final class RowFingerprints {
 
   private static long finish(MessageDigest digest) {
     return ByteBuffer.wrap(digest.digest()).getLong();
-  }
-
-  static MessageDigest newDigest() {
-    try {
-      return MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new AssertionError("every Java runtime has SHA-256", e);
-    }
   }
 }

@@ -1,5 +1,6 @@
 package dev.mpp.node.admin.server;
 
+import dev.mpp.core.text.Digests;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.check.SqlStep;
 import dev.mpp.node.mysql.sql.Rows;
@@ -8,7 +9,6 @@ import dev.mpp.node.mysql.statements.ReplicationChannel;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -230,14 +230,6 @@ public record PasswordRotation(ServerSession server, List<Account> accounts) {
     return "";
   }
 
-  private static byte[] digest(String algorithm, byte[] input) {
-    try {
-      return MessageDigest.getInstance(algorithm).digest(input);
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java platform has " + algorithm, e);
-    }
-  }
-
   /**
    * MariaDB has no dual passwords, but an account can have several authentication methods joined by
    * OR, even with the same plugin. Only hashes are sent, so no password appears in the general log
@@ -306,8 +298,8 @@ public record PasswordRotation(ServerSession server, List<Account> accounts) {
 
     /** Hashes the password as the server's PASSWORD() function does. */
     private static AuthMethod nativePasswordMethod(String password) {
-      byte[] doubleSha1 =
-          digest("SHA-1", digest("SHA-1", password.getBytes(StandardCharsets.UTF_8)));
+      MessageDigest sha1 = Digests.newDigest("SHA-1");
+      byte[] doubleSha1 = sha1.digest(sha1.digest(password.getBytes(StandardCharsets.UTF_8)));
       return new AuthMethod(
           NATIVE_PLUGIN, "*" + HexFormat.of().withUpperCase().formatHex(doubleSha1));
     }
@@ -384,7 +376,7 @@ public record PasswordRotation(ServerSession server, List<Account> accounts) {
      * Returns a 24-bit hash that distinguishes passwords while revealing almost nothing about them.
      */
     private static String tagOf(String password) {
-      byte[] digest = digest("SHA-256", ("mpp:" + password).getBytes(StandardCharsets.UTF_8));
+      byte[] digest = Digests.sha256("mpp:" + password);
       return HexFormat.of().formatHex(digest, 0, 3);
     }
 

@@ -4,7 +4,6 @@ import dev.mpp.core.text.PlainText;
 import dev.mpp.node.admin.table.TableDefinition.Column;
 import dev.mpp.node.admin.table.TableDefinition.IndexPart;
 import dev.mpp.node.admin.table.TableDefinition.Storage;
-import dev.mpp.node.mysql.sql.SqlQuoting;
 import java.time.LocalDate;
 import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
@@ -12,7 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
 
 /**
  * Lists the values that a server computes whenever it writes a row, and the session settings on
@@ -52,17 +50,6 @@ public final class ComputedValues {
     /** Returns the clause for a row with an irregular date in one of the date columns. */
     public String describeIrregularDate() {
       return subject + " depends on the session's sql_mode for a row with a zero or invalid date";
-    }
-
-    /** Returns an SQL condition for the rows with an irregular date in one of the date columns. */
-    String irregularDateCondition() {
-      return dateColumns.stream()
-          .map(
-              column ->
-                  (" OR YEAR(%1$s) * MONTH(%1$s) * DAYOFMONTH(%1$s) = 0"
-                          + " OR DAYOFMONTH(%1$s) > DAYOFMONTH(LAST_DAY(CONCAT(LEFT(%1$s, 8), '01')))")
-                      .formatted(SqlQuoting.identifier(column.name())))
-          .collect(Collectors.joining("", "(FALSE", ")"));
     }
   }
 

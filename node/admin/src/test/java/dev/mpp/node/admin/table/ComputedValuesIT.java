@@ -11,6 +11,7 @@ import dev.mpp.node.mysql.WithMySql;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerProcess;
+import dev.mpp.node.mysql.sql.SqlQuoting;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -19,6 +20,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -178,13 +180,24 @@ final class ComputedValuesIT {
     }
     List<String> irregular =
         Rows.queryColumn(
-            session.connection(), "SELECT id FROM r.t WHERE " + value.irregularDateCondition());
+            session.connection(), "SELECT id FROM r.t WHERE " + irregularDateCondition(value));
     return SessionSetting.DATE_MODES.contains(setting)
         && IntStream.range(0, baseline.size())
             .allMatch(
                 id ->
                     baseline.get(id).equals(results.get(id))
                         || irregular.contains(String.valueOf(id)));
+  }
+
+  /** Returns an SQL condition for the rows with an irregular date in one of the date columns. */
+  private static String irregularDateCondition(ComputedValues.Value value) {
+    return value.dateColumns().stream()
+        .map(
+            column ->
+                (" OR YEAR(%1$s) * MONTH(%1$s) * DAYOFMONTH(%1$s) = 0"
+                        + " OR DAYOFMONTH(%1$s) > DAYOFMONTH(LAST_DAY(CONCAT(LEFT(%1$s, 8), '01')))")
+                    .formatted(SqlQuoting.identifier(column.name())))
+        .collect(Collectors.joining("", "(FALSE", ")"));
   }
 
   private static Map<String, SessionSetting> listVariations(boolean isMariaDb) {

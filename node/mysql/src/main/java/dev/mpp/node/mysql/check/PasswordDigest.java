@@ -1,9 +1,9 @@
 package dev.mpp.node.mysql.check;
 
+import dev.mpp.core.text.Digests;
 import dev.mpp.node.mysql.sql.Rows;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.Map;
 import java.util.Optional;
@@ -59,7 +59,8 @@ final class PasswordDigest {
 
   /** Returns what {@code mpp.describe_accounts} reveals of an authentication string. */
   static String digestOf(String stored) {
-    byte[] digest = newDigest("SHA-256").digest(stored.getBytes(StandardCharsets.ISO_8859_1));
+    byte[] digest =
+        Digests.newDigest("SHA-256").digest(stored.getBytes(StandardCharsets.ISO_8859_1));
     return HexFormat.of().formatHex(digest).substring(0, 3);
   }
 
@@ -72,7 +73,7 @@ final class PasswordDigest {
    */
   static Optional<String> hash(boolean isNative, String salted, byte[] secret) {
     if (isNative) {
-      MessageDigest sha1 = newDigest("SHA-1");
+      MessageDigest sha1 = Digests.newDigest("SHA-1");
       return Optional.of(
           "*" + HexFormat.of().withUpperCase().formatHex(sha1.digest(sha1.digest(secret))));
     }
@@ -91,7 +92,7 @@ final class PasswordDigest {
    * to 16 printable characters.
    */
   static String shaCrypt(byte[] password, byte[] salt, int rounds) {
-    MessageDigest sha = newDigest("SHA-256");
+    MessageDigest sha = Digests.newDigest("SHA-256");
     sha.update(password);
     sha.update(salt);
     byte[] alternate = sha.digest(password);
@@ -144,13 +145,5 @@ final class PasswordDigest {
       result[i] = pattern[i % pattern.length];
     }
     return result;
-  }
-
-  static MessageDigest newDigest(String algorithm) {
-    try {
-      return MessageDigest.getInstance(algorithm);
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java runtime provides " + algorithm, e);
-    }
   }
 }

@@ -1,5 +1,6 @@
 package dev.mpp.node.mysql.check;
 
+import dev.mpp.core.text.Digests;
 import dev.mpp.node.mysql.check.PasswordDigest.Match;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
@@ -62,7 +63,7 @@ record StoredPassword(String plugin, String hash) {
    * 1) converts its result (RFC 7748, section 4.1).
    */
   private boolean isEd25519KeyOf(byte[] secret) {
-    byte[] scalar = Arrays.copyOf(PasswordDigest.newDigest("SHA-512").digest(secret), 32);
+    byte[] scalar = Arrays.copyOf(Digests.newDigest("SHA-512").digest(secret), 32);
     try {
       KeyFactory keys = KeyFactory.getInstance("X25519");
       KeyAgreement product = KeyAgreement.getInstance("X25519");

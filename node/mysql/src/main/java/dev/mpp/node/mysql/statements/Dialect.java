@@ -106,13 +106,6 @@ public record Dialect(String name, boolean mariaDb) {
     return choose("read_only", "super_read_only");
   }
 
-  /**
-   * Returns an SQL condition that is true if the server is writable and no fence has taken effect.
-   */
-  public String writableCondition() {
-    return ReadOnlyFlag.IS_OFF_SQL + choose("", " AND NOT @@global.super_read_only");
-  }
-
   /** Returns an SQL expression whose value is {@link ReadOnlyFlag#ON} if no client can write. */
   public String readOnlyExpression() {
     return choose("@@global.read_only", "IF(@@global.super_read_only, @@global.read_only, 0)");

@@ -73,6 +73,10 @@ public record Finding(Severity severity, CheckId check, String description, Reme
         .build();
   }
 
+  public boolean hasRemedy() {
+    return !remedy.isEmpty();
+  }
+
   /** Returns whether the check passed, failed or could not run. */
   public CheckResult result() {
     return severity.result();

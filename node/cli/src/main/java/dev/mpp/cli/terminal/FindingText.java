@@ -24,7 +24,7 @@ public final class FindingText {
             + finding.check()
             + "  "
             + finding.description());
-    if (!finding.remedy().isEmpty()) {
+    if (finding.hasRemedy()) {
       ("-> " + finding.remedy()).indent(SEVERITY_WIDTH + 2).lines().forEach(lines::add);
     }
     return lines.stream().map(CliText::sanitize).toList();

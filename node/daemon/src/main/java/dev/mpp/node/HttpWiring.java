@@ -31,7 +31,7 @@ import dev.mpp.node.resolve.ServiceDnsLookupCache;
 import dev.mpp.scheduling.PeriodicWorker;
 import dev.mpp.view.routing.LoadBalancerCheck;
 import dev.mpp.view.snapshot.NodeSnapshot;
-import dev.mpp.view.status.OutageHistory;
+import dev.mpp.view.status.history.OutageHistory;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -8,7 +8,7 @@ import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.NotifyConfig.Target;
 import dev.mpp.node.config.SiteConfig;
 import dev.mpp.view.snapshot.NodeSnapshot;
-import dev.mpp.view.status.OutageHistory;
+import dev.mpp.view.status.history.OutageHistory;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

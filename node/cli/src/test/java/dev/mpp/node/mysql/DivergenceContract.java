@@ -48,7 +48,7 @@ import dev.mpp.node.wire.GrpcTransport;
 import dev.mpp.tls.PeerAuthorizer;
 import dev.mpp.view.snapshot.NodeSnapshot;
 import dev.mpp.view.snapshot.SnapshotFixtures;
-import dev.mpp.view.status.ServiceVerdictTest;
+import dev.mpp.view.status.verdict.ServiceVerdictTest;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

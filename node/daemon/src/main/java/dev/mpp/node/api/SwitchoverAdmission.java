@@ -17,7 +17,7 @@ import dev.mpp.core.readiness.StandbyReadiness;
 import dev.mpp.core.switchover.SwitchoverPrecondition;
 import dev.mpp.node.api.control.NodeControl;
 import dev.mpp.view.snapshot.NodeSnapshot;
-import dev.mpp.view.status.WorkInProgress;
+import dev.mpp.view.status.evidence.WorkInProgress;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;

@@ -10,7 +10,7 @@ import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.proto.v1.History;
 import dev.mpp.view.snapshot.NodeSnapshot;
-import dev.mpp.view.status.FailoverPrediction;
+import dev.mpp.view.status.failover.FailoverPrediction;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;

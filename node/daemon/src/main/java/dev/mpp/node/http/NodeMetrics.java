@@ -17,7 +17,7 @@ import dev.mpp.node.metrics.MetricSamples;
 import dev.mpp.view.snapshot.FailsafeCondition;
 import dev.mpp.view.snapshot.NodeSnapshot;
 import dev.mpp.view.snapshot.WriterEvidence;
-import dev.mpp.view.status.FailoverPrediction;
+import dev.mpp.view.status.failover.FailoverPrediction;
 import io.prometheus.metrics.instrumentation.jvm.JvmMemoryMetrics;
 import io.prometheus.metrics.instrumentation.jvm.ProcessMetrics;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;

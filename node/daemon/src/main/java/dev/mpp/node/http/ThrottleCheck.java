@@ -3,7 +3,7 @@ package dev.mpp.node.http;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.pacing.FailoverBudget;
 import dev.mpp.view.snapshot.NodeSnapshot;
-import dev.mpp.view.status.ThrottleAdvice;
+import dev.mpp.view.status.failover.ThrottleAdvice;
 import io.micronaut.http.HttpStatus;
 import java.util.Optional;
 import java.util.function.Function;

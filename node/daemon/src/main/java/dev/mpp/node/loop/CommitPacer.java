@@ -17,7 +17,7 @@ import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.mysql.MySqlServer;
 import dev.mpp.scheduling.PeriodicWorker;
 import dev.mpp.view.snapshot.NodeSnapshot;
-import dev.mpp.view.status.FailoverPrediction;
+import dev.mpp.view.status.failover.FailoverPrediction;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;

@@ -9,7 +9,7 @@ import dev.mpp.node.loop.FailoverTimeline.Kind;
 import dev.mpp.node.loop.FailoverTimeline.Segment;
 import dev.mpp.view.snapshot.NodeSnapshot;
 import dev.mpp.view.snapshot.WriterEvidence;
-import dev.mpp.view.status.ActiveLocation;
+import dev.mpp.view.status.evidence.ActiveLocation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

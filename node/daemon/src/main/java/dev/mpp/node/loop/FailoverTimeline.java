@@ -6,7 +6,7 @@ import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.model.FailoverPhase;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.proto.v1.RoleChangeTiming;
-import dev.mpp.view.status.ActiveLocation;
+import dev.mpp.view.status.evidence.ActiveLocation;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;

@@ -23,7 +23,7 @@ import dev.mpp.node.store.StoreException;
 import dev.mpp.proto.v1.JournalEntry;
 import dev.mpp.scheduling.PeriodicWorker;
 import dev.mpp.view.snapshot.NodeSnapshot;
-import dev.mpp.view.status.JournalSummaries;
+import dev.mpp.view.status.history.JournalSummaries;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -9,7 +9,7 @@ import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.loop.RunningNode;
 import dev.mpp.scheduling.PeriodicWorker;
 import dev.mpp.tls.SiteTls;
-import dev.mpp.view.status.NodeFaultSelector;
+import dev.mpp.view.status.alert.NodeFaultSelector;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

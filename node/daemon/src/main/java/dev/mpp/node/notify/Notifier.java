@@ -16,7 +16,7 @@ import dev.mpp.node.config.NotifyConfig.Target;
 import dev.mpp.node.wire.DeliveryState;
 import dev.mpp.scheduling.PeriodicWorker;
 import dev.mpp.view.snapshot.NodeSnapshot;
-import dev.mpp.view.status.OutageHistory;
+import dev.mpp.view.status.history.OutageHistory;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -10,7 +10,7 @@ import dev.mpp.node.store.InheritedLeaseRecord;
 import dev.mpp.node.store.NodeStore;
 import dev.mpp.view.snapshot.FailsafeCondition;
 import dev.mpp.view.snapshot.NodeSnapshot;
-import dev.mpp.view.status.QuorumWarnings;
+import dev.mpp.view.status.failover.QuorumWarnings;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

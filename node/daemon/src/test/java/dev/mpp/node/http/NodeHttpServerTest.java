@@ -21,7 +21,7 @@ import dev.mpp.node.http.RawHttp.RawResponse;
 import dev.mpp.node.metrics.MetricSamples;
 import dev.mpp.view.routing.LoadBalancerCheck;
 import dev.mpp.view.snapshot.SnapshotFixtures;
-import dev.mpp.view.status.VerdictEvaluator;
+import dev.mpp.view.status.verdict.VerdictEvaluator;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -27,7 +27,7 @@ import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.yaml.ConfigException;
 import dev.mpp.view.snapshot.NodeSnapshot;
 import dev.mpp.view.snapshot.SnapshotFixtures;
-import dev.mpp.view.status.SnapshotWarnings;
+import dev.mpp.view.status.alert.SnapshotWarnings;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

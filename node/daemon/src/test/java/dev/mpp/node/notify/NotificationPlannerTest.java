@@ -40,7 +40,7 @@ import dev.mpp.view.snapshot.NodeSnapshot;
 import dev.mpp.view.snapshot.NodeSnapshotBuilder;
 import dev.mpp.view.snapshot.ServiceBuilder;
 import dev.mpp.view.snapshot.SnapshotFixtures;
-import dev.mpp.view.status.OutageHistory;
+import dev.mpp.view.status.history.OutageHistory;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;

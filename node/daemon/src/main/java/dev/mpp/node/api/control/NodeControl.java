@@ -19,7 +19,7 @@ import dev.mpp.proto.v1.StoredServer;
 import dev.mpp.proto.v1.TestLoginsReply;
 import dev.mpp.proto.v1.TestLoginsRequest;
 import dev.mpp.view.snapshot.NodeSnapshot;
-import dev.mpp.view.status.OutageHistory;
+import dev.mpp.view.status.history.OutageHistory;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

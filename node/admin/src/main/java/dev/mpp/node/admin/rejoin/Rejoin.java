@@ -211,7 +211,7 @@ public final class Rejoin {
       case RepairChoice.Reseed chosen -> reseed(chosen, divergence, safeguards, active);
       case RepairChoice.Revert _ -> {
         try {
-          yield revert(divergence, plan.orElseThrow(), safeguards, active);
+          yield revert(plan.orElseThrow(), safeguards, active);
         } catch (RevertRefusedException e) {
           supervisor.report("nothing was reverted");
           yield perform(
@@ -455,10 +455,7 @@ public final class Rejoin {
    * @throws RevertRefusedException if the revert proves impossible after the export
    */
   private Outcome revert(
-      Divergence divergence,
-      ErrantTransactionReverter plan,
-      DiscardSafeguards safeguards,
-      ServerSession active)
+      ErrantTransactionReverter plan, DiscardSafeguards safeguards, ServerSession active)
       throws IOException {
     safeguards.beforeRevert(plan);
     beginRepair();

@@ -90,13 +90,16 @@ class RoleHooksIT {
               + " mysql.eraser.com site1 10.1.0.1:3306 7",
           nextJournalEntry());
       hooks.close();
+      assertEquals(1, hooks.warnings().size());
+      NodeWarning warning = hooks.warnings().getFirst();
+      assertEquals(FaultCode.HOOK_FAILED, warning.problem().code());
+      assertEquals("mysql.eraser.com", warning.subject());
       assertEquals(
-          List.of(
-              new NodeWarning(
-                  FaultCode.HOOK_FAILED,
-                  "mysql.eraser.com",
-                  "mysql.eraser.com: the hook /bin/sh failed at site1 -> read its output: mpp journal --kind hook --at site1; run it manually, then clear this warning: mpp reload --at site1")),
-          hooks.warnings());
+          "mysql.eraser.com: the hook /bin/sh failed at site1", warning.problem().description());
+      assertEquals(
+          "read its output: mpp journal --kind hook --at site1; run it manually, then clear this"
+              + " warning: mpp reload --at site1",
+          warning.problem().remedy().toString());
       hooks.configure(List.of());
       assertEquals(List.of(), hooks.warnings());
     }

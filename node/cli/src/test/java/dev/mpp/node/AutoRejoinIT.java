@@ -150,7 +150,7 @@ final class AutoRejoinIT extends LoopbackSitesTestBase {
             status().contains("auto-rejoin-refused")
                 && status()
                     .replaceAll("\\s+", " ")
-                    .matches(".*Action: .*run \\Q" + command + "\\E.*"));
+                    .matches(".*Action: .*run \\Q" + command + "\\E.* Code: .*"));
     assertFalse(status().contains("wait for automatic rejoin"), status());
     assertEquals(List.of(), listExports());
     awaitAction("before a reseed, convert app.codes (MyISAM) to InnoDB run " + command);

@@ -98,7 +98,9 @@ class MonitoringIT {
       awaitState("0", Set.of());
 
       lab.server(lab.peer(active)).kill();
-      awaitState("1", Set.of("MppServerFailed", "MppNoFailoverTarget", "MppServiceDegraded"));
+      awaitState(
+          "1",
+          Set.of("MppServerFailed", "MppNoFailoverTarget", "MppServiceDegraded", "MppSingleCopy"));
 
       lab.server(active).kill();
       lab.node(LabSite.WITNESS).kill();
@@ -162,7 +164,10 @@ class MonitoringIT {
           assertEquals(status, query(statusQuery).at("/0/value/1").asText());
           JsonNode rules = get("rules");
           assertEquals(Set.of("ok"), Set.copyOf(rules.findValuesAsText("health")));
-          assertEquals(alerts, Set.copyOf(rules.findValuesAsText("alertname")));
+          assertEquals(
+              alerts,
+              Set.copyOf(rules.findValuesAsText("alertname")),
+              "codes: " + rules.findValuesAsText("code"));
         });
   }
 

@@ -6,7 +6,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * What an operator can do about a problem, as steps and alternatives. {@link CommandContext} words
+ * The steps and alternatives with which an operator solves a problem. {@link CommandContext} words
  * a remedy for the place where it is shown. Immutable.
  */
 public record Remedy(List<Step> steps) {

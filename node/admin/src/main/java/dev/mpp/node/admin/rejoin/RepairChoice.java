@@ -38,7 +38,7 @@ sealed interface RepairChoice {
   record Plan(boolean changesRows, boolean isAlreadyReverted, Optional<String> blocker) {}
 
   /**
-   * What is known about the server.
+   * The known facts about the server.
    *
    * @param obstacle why the server could not replicate even without errant transactions
    * @param plan empty if the options do not allow a revert

@@ -27,7 +27,7 @@ public record Problem(FaultCode code, String description, List<String> details, 
     return new Problem(code, description, details, other);
   }
 
-  /** Returns a copy in which each text has at most 800 characters, as a peer's texts may not. */
+  /** Returns a copy with each text cut to 800 characters, because a peer may send longer ones. */
   public Problem truncated() {
     return new Problem(
         code,

@@ -73,7 +73,7 @@ public enum PromotionPurpose {
     };
   }
 
-  /** Returns the kinds of the pool's blockers, except that another site holds the lease. */
+  /** Returns the kinds of the pool's blockers, without {@code LEASE_HELD}. */
   private static List<Kind> listKinds(PoolView pool) {
     return pool.blockers().stream()
         .map(PromotionBlocker::kind)

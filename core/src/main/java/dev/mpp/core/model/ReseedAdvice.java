@@ -11,7 +11,7 @@ import java.util.Optional;
  * @param prerequisite what the operator must do before a copy, as a clause; empty if nothing
  */
 public record ReseedAdvice(String option, String prerequisite) {
-  /** The plain command works, or the tables are unknown. */
+  /** No advice: the reseed needs no option or preparation, or the server's tables are unknown. */
   public static final ReseedAdvice NONE = new ReseedAdvice("", "");
 
   /** Returns a copy that names no table. */
